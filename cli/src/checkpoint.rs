@@ -65,14 +65,14 @@ impl CheckpointFile {
     }
 }
 
-// Writes the checkpoints of a run on another thread, so that the disk does not delay requests.
-
 /// Checkpoints are written at the next snapshot, which comes once per second.
 const FIRST_INTERVAL: Duration = Duration::from_millis(1_500);
 const INTERVAL: Duration = Duration::from_millis(4_500);
 /// The interval is at least this multiple of the last write's duration, which grows with the run.
 const MIN_INTERVAL_FACTOR: u32 = 20;
 
+/// Writes the checkpoints of a run on another thread, so that the disk does not delay requests.
+///
 /// At most one checkpoint is being written at a time.
 pub struct RunCheckpointWriter {
     file: CheckpointFile,

@@ -209,8 +209,6 @@ fn spawn_still_reading_notices(name: &str) -> mpsc::Sender<()> {
     done
 }
 
-// Writes files and standard output. A half-written file never replaces a complete one.
-
 /// Writes to the file of an `--output` flag, or else to standard output.
 pub fn write_to_file_or_stdout(path: Option<&Path>, text: &str) -> Result<()> {
     write_output(path.unwrap_or(Path::new(STDIO_PATH)), text)
@@ -229,7 +227,8 @@ fn write_stdout(text: &str) -> io::Result<()> {
     out.write_all(text.as_bytes()).and_then(|()| out.flush())
 }
 
-/// Writes a text to a file, which keeps its permissions, or to standard output for `-`.
+/// Writes a text to a file, which keeps its permissions, or to standard output for `-`. A
+/// half-written file never replaces a complete one.
 pub fn write_output(path: &Path, text: &str) -> Result<()> {
     if is_stdio(path) {
         return match write_stdout(text) {

@@ -179,15 +179,14 @@ fn as_comparison_side(run: &LoadedRun) -> RunWithView<'_> {
     RunWithView { file: &run.file, view: &run.view }
 }
 
-// The results of `--json`. docs/reference/checks.md describes them.
-
 pub fn with_checks(mut fields: Value, checks: &[Check]) -> Value {
     fields["status"] = json!(overall_status(checks));
     fields["checks"] = json!(checks);
     fields
 }
 
-/// The fields of `--json` for a run. `file` is where it was saved.
+/// The fields of `--json` for a run. `file` is where it was saved. docs/reference/checks.md
+/// describes the fields.
 pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
     let result = match &run.file.capacity {
         Some(capacity) => fwit_view_model::run::capacity::capacity_headline(capacity),

@@ -174,12 +174,11 @@ fn write_until_stopped(
     }
 }
 
-// The CSV rows of `--log`. docs/reference/export.md describes the columns.
-
 const HEADER: &str = "time,client,operation,node,status,outcome,latency_ms,warmup,\
                                  response_ms,responding_node,bytes,request_id,error,run,data_file,data_line\r\n";
 
 /// Appends rows to a buffer. It runs on the engine's thread, so it avoids `format!`.
+/// docs/reference/export.md describes the columns.
 #[derive(Debug, Default)]
 struct RowWriter {
     /// The Unix time of the last row, in whole seconds.

@@ -159,8 +159,6 @@ impl Target {
     }
 }
 
-// A file with a list of URLs. It becomes a data file, so no plan or result contains them.
-
 fn read_first_origin(path: &str) -> Option<String> {
     Some(first_origin(&files::read_head(Path::new(path))?)?.into())
 }
@@ -171,6 +169,8 @@ pub fn is_short_plan_file(args: &[String]) -> bool {
         == Some(WrittenKind::ShortPlan)
 }
 
+/// Whether the file is a list of URLs. Such a list becomes a data file, so no plan or result
+/// contains them.
 pub fn is_url_file(args: &[String]) -> bool {
     matches!(args, [path] if read_first_origin(path).is_some())
 }
@@ -574,9 +574,9 @@ fn ensure_simulated_cluster(plan: Plan, name: &str) -> Result<Plan> {
         .map_err(|problems| validation_error("on a simulated cluster, the plan", &problems))
 }
 
-// Adds the headers of `-H` to a plan. Credentials are never saved: a header that is one stays out
-// of the plan, and one that also has placeholders is redacted when a file is written.
-
+/// Adds the headers of `-H` to a plan. Credentials are never saved: a header that is one stays out
+/// of the plan, and one that also has placeholders is redacted when a file is written.
+///
 /// A built-in protocol becomes a copy of the plan's own if it gets a header.
 fn add_headers(
     plan: &Plan,

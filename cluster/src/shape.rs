@@ -7,11 +7,6 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::{oneshot, watch};
 
-// A timer with sub-millisecond precision.
-//
-// It runs on its own thread and uses the kernel's timers, because tokio's have a resolution of 1
-// ms.
-
 /// The kernel wakes a sleeping thread about 50 µs late, so the thread busy-waits for this long
 /// before a deadline.
 const BUSY_WAIT_DURATION: Duration = Duration::from_micros(60);
@@ -72,6 +67,9 @@ impl Ord for TimerWaiter {
 }
 
 /// Waits with sub-millisecond precision. Clones share the thread, which ends with the last one.
+///
+/// It runs on its own thread and uses the kernel's timers, because tokio's have a resolution of 1
+/// ms.
 #[derive(Debug, Clone)]
 pub(crate) struct PreciseTimer {
     shared: Arc<TimerWaitQueue>,

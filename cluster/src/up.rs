@@ -99,14 +99,13 @@ pub fn print_started_nodes(nodes: &[StartedNode]) -> anyhow::Result<()> {
     Ok(())
 }
 
-// A node's process.
-//
-// A node stops when its standard input ends. This process has the other end of the pipe, so the
-// nodes stop with it, even after a crash.
-
 /// How long a node may take to stop before it is killed.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// A node's process.
+///
+/// A node stops when its standard input ends. This process has the other end of the pipe, so the
+/// nodes stop with it, even after a crash.
 struct NodeProcess {
     id: NodeId,
     child: Child,

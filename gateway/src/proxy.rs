@@ -336,9 +336,6 @@ async fn drain_body(mut body: Incoming, max_bytes: usize) {
     let _ = tokio::time::timeout(DRAIN_TIMEOUT, read).await;
 }
 
-// The headers that apply to one connection, such as those that ask for a WebSocket. A proxy must
-// not pass them on.
-
 /// Headers that apply to one connection, not to the request.
 const HOP_BY_HOP_HEADERS: [HeaderName; 8] = [
     CONNECTION,
@@ -357,7 +354,8 @@ fn is_websocket_request(headers: &HeaderMap) -> bool {
         && websocket.is_some_and(|kind| kind.eq_ignore_ascii_case(b"websocket"))
 }
 
-/// Removes the hop-by-hop headers. For a WebSocket, the two upgrade headers are set again.
+/// Removes the hop-by-hop headers. For a WebSocket, the two upgrade headers are set again. They
+/// apply to one connection, so a proxy must not pass them on.
 fn strip_hop_by_hop_headers(headers: &mut HeaderMap, is_websocket: bool) {
     let named: Vec<HeaderName> = connection_header_names(headers).collect();
     for name in named.iter().chain(&HOP_BY_HOP_HEADERS) {

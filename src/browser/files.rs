@@ -9,11 +9,9 @@ use web_sys::{
     Blob, BlobPropertyBag, DataTransfer, File, FileList, HtmlAnchorElement, HtmlCanvasElement, Url,
 };
 
-// A file that the user has given to the page. Its content stays in the browser until it is read.
-
 const BEGINNING_BYTES: i32 = 131_072;
 
-/// A file with its name and size.
+/// A file that the user has given to the page. Its content stays in the browser until it is read.
 #[derive(Clone, Debug)]
 pub struct InputFile {
     /// The file name, including its path within the folder if a folder was dropped.
@@ -110,8 +108,6 @@ impl From<File> for InputFile {
         InputFile::from_blob(&path.unwrap_or_else(|| file.name()), file.into())
     }
 }
-
-// Offers data in memory as a download. The object URL is revoked afterwards.
 
 /// An object URL for data in memory. Dropping it revokes the URL, which frees the data.
 #[derive(Debug)]

@@ -77,9 +77,6 @@ async fn wait_for_next_frame() {
     let _ = wasm_bindgen_futures::JsFuture::from(frame).await;
 }
 
-// Keeps the keyboard focus when the focused element is removed. Otherwise no element would have
-// the focus, and the next Tab would begin at the top of the page.
-
 /// The focused element, and the fallbacks that receive the focus when it is removed: the last
 /// element focused within `main`, then its ancestors.
 #[derive(Default)]
@@ -89,6 +86,7 @@ struct FocusWithFallbacks {
 }
 
 /// Moves the focus to a nearby element when the focused one is removed. Works until it is dropped.
+/// Otherwise the next Tab would begin at the top of the page.
 #[derive(Debug)]
 pub struct FocusKeeper {
     _focus_listener: EventListener,

@@ -139,8 +139,6 @@ fn preset_plan_to_js(name: &JsValue) -> Result<JsValue, JsValue> {
     JSON::parse(&serialization::plan_to_json(&plan))
 }
 
-// The functions of `window.fwit` that start a load. Each returns a promise of its result.
-
 fn start_run(actions: PageActions, plan: &JsValue, options: &JsValue) -> Result<Promise, JsValue> {
     let mut plan = plan_from_js(plan)?;
     let script = ScriptOptions::parse(options)?;

@@ -700,14 +700,11 @@ fn computation_status(
     }
 }
 
-// Menus for pairing operations that have different names in different runs. The pairs are stored
-// in the URL.
-
 /// More menus than this are folded at first.
 const MAX_UNFOLDED_MENUS: usize = 4;
 
 /// Renders one menu per operation that the baseline lacks. `runs` must have their original
-/// operation names.
+/// operation names. The pairs are stored in the URL.
 fn operation_pairing_menus(runs: &OpenedComparisonRuns) -> AnyView {
     let route = expect_context::<CurrentRoute>();
     let ops: Vec<_> = runs.iter().map(|run| run.view.op_names()).collect();

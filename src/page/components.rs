@@ -209,9 +209,6 @@ pub fn FilePicker(
     }
 }
 
-// Icons: a few strokes of SVG in the text's colour. Screen readers skip them, because the buttons
-// have labels.
-
 #[derive(Clone, Copy, Debug)]
 pub enum IconName {
     Add,
@@ -251,6 +248,8 @@ impl IconName {
     }
 }
 
+/// Icons: a few strokes of SVG in the text's colour. Screen readers skip them, because the buttons
+/// have labels.
 #[component]
 pub fn Icon(name: IconName) -> impl IntoView {
     let path = name.path();

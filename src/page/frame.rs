@@ -143,11 +143,6 @@ fn render_fault_menu(document: Memo<Document>, fault: RwSignal<Option<usize>>) -
     (move || has_choice.get().then(menu)).into_any()
 }
 
-// Measures the height that a result needs, so that its plots can take the rest of the window.
-//
-// A flexible layout could do that alone, but it would resize the plots for each tab, filter and
-// opened row, and so move the control that the user has just clicked.
-
 /// The height of the page with its smallest plots. `explore.css` derives the free height from it.
 const NEEDED_HEIGHT_PROPERTY: &str = "--needed-height";
 /// A longer result scrolls, so that its plots still grow in a high window. CSS pixels.
@@ -155,6 +150,9 @@ const MAX_NEEDED_HEIGHT: f64 = 800.0;
 
 /// Measures the unfiltered summary as its parts arrive, until the first click.
 /// `sibling_of_board` is any element with the same parent.
+///
+/// A flexible layout could do that alone, but it would resize the plots for each tab, filter and
+/// opened row, and so move the control that the user has just clicked.
 fn measure_needed_height(
     sibling_of_board: NodeRef<Div>,
     document: Memo<Document>,

@@ -152,10 +152,9 @@ fn StorageWarnings() -> impl IntoView {
     }
 }
 
-// The library's search field. The query is stored in the URL.
-
 pub(super) const SEARCH_FIELD_ID: &str = "runs-search";
 
+/// The library's search field. The query is stored in the URL.
 #[component]
 fn LibrarySearchBar(search: Memo<String>) -> impl IntoView {
     let route = expect_context::<CurrentRoute>();

@@ -561,9 +561,6 @@ fn K6ExportNote(exported: RwSignal<Option<K6Export>>) -> impl IntoView {
     view! { <div aria-live="polite">{move || exported.get().map(note)}</div> }
 }
 
-// Ready-made examples on simulated clusters, for visitors who have no cluster. They do not change
-// the form.
-
 struct Example {
     question: &'static str,
     cluster: &'static str,
@@ -620,6 +617,8 @@ fn start_without_and_with_stickiness(actions: PageActions, mut sticky: Plan) -> 
     actions.run_both_and_compare(sticky.clone().with_stickiness_toggled(), sticky, None)
 }
 
+/// Ready-made examples on simulated clusters, for visitors who have no cluster. They do not change
+/// the form.
 #[component]
 pub fn ExampleMenu() -> impl IntoView {
     let actions = expect_context::<PageActions>();

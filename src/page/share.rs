@@ -217,14 +217,12 @@ fn render_url(url: String, is_summary: RwSignal<bool>, is_loopback: bool) -> Any
     }.into_any()
 }
 
-// Builds the link to a result or a comparison. It names published runs, and embeds the others.
-
 /// Firefox opens no longer URL.
 const MAX_SWEEP_LINK_CHARS: usize = 1_000_000;
 /// Each repeat gets the room of a single run, up to a total that keeps the page responsive.
 const MAX_REPEATS_LINK_CHARS: usize = 200_000;
 
-/// What a link shows.
+/// What a link shows. It names published runs, and embeds the others.
 #[derive(Clone)]
 pub struct RunLink {
     /// One run, or the compared runs.

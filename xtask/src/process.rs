@@ -270,11 +270,6 @@ fn ends_message(line: &str) -> bool {
     line.is_empty() || line.to_lowercase().contains("backtrace")
 }
 
-// Keeps track of the process groups of running commands, so that none outlives this process.
-//
-// A signal to this process stops all groups: they get SIGTERM, then SIGKILL after
-// [`STOP_GRACE_PERIOD`] or on a second signal.
-
 /// How long a program may take to stop after it was asked to.
 pub(crate) const STOP_GRACE_PERIOD: Duration = Duration::from_secs(10);
 
@@ -307,6 +302,9 @@ pub fn install_signal_handler() -> Result<()> {
 
 /// Starts a command in its own process group, which is stopped when this process receives a signal.
 /// Wait for it with [`wait_and_unregister`].
+///
+/// A signal to this process stops all groups: they get SIGTERM, then SIGKILL after
+/// [`STOP_GRACE_PERIOD`] or on a second signal.
 pub(crate) fn spawn_in_process_group(command: &mut Command) -> std::io::Result<Child> {
     use_new_process_group(command);
     // Hold the lock while spawning, so that a signal sees either no process or a registered one.

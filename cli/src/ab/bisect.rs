@@ -496,11 +496,9 @@ impl fmt::Display for CommitEffect {
     }
 }
 
-// The progress of a search, which is saved so that it can resume.
-
 const FILE_NAME: &str = "known.json";
 
-/// The results so far.
+/// The progress of a search, which is saved so that it can resume.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct SavedBisectProgress {

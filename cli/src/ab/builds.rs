@@ -568,12 +568,10 @@ async fn fetch_node_statuses(
     Ok(replies)
 }
 
-// Faults of `fwit ab`: uses signals to pause and kill the processes that listen on a node's port.
-//
-// Invariant: only the builds' processes are signaled. Each build is a process group whose leader
-// was started by one of this process's guards.
-
-/// Pauses and kills nodes of the builds.
+/// Faults of `fwit ab`: uses signals to pause and kill the processes that listen on a node's port.
+///
+/// Invariant: only the builds' processes are signaled. Each build is a process group whose leader
+/// was started by one of this process's guards.
 #[derive(Debug)]
 pub struct SignalFaultInjector;
 

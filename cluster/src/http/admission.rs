@@ -100,15 +100,14 @@ fn unauthorized_response(route: PublicRoute) -> Response {
     }
 }
 
-// What the cluster stores about an API key that the admin API has created. The records are
-// replicated as values that no API key can address.
-
 /// Every key that the admin API creates begins with this.
 pub const KEY_PREFIX: &str = "insi_fwit_";
 /// insi's limits for a new key, per second.
 const DEFAULT_DATA_RATE: f64 = 25.0;
 const DEFAULT_EVENT_RATE: f64 = 10.0;
 
+/// What the cluster stores about an API key that the admin API has created. The records are
+/// replicated as values that no API key can address.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct ApiKeyRecord {
     namespace: String,

@@ -132,10 +132,8 @@ fn reject_or_preflight(
     (request.method() == Method::OPTIONS).then(|| responses::preflight_response(headers))
 }
 
-// The middleware for requests that another node has forwarded. That node has already admitted
-// them.
-
-/// The layer around data routes on the peer port: requests that other nodes forwarded.
+/// The layer around data routes on the peer port: requests that other nodes forwarded. Those nodes
+/// have already admitted them.
 pub async fn forwarded_request_middleware(
     State(node): State<ClusterNode>,
     mut request: Request,

@@ -93,9 +93,6 @@ pub fn submit_error_response(error: &SubmitError) -> Response {
     }
 }
 
-// The responses to a request that the cluster can't process at the moment. The 503s are counted as
-// rejections.
-
 /// 503: no node leads.
 pub fn no_leader_response(node: &ClusterNode) -> Response {
     node.metrics.record_rejection(RejectionReason::NoLeader);

@@ -190,15 +190,15 @@ async fn track_leadership(
     }
 }
 
-// Finds out whether the leader's process is running.
-//
-// Raft notices a dead leader only after about a second without messages. A TCP connection to the
-// leader's peer port shows it immediately: the connection of a killed process closes, and a new
-// one is refused. From then on, clients get 502 instead of waiting.
-
 /// How often a leader that refuses connections is tried again.
 const RECONNECT_INTERVAL: Duration = Duration::from_millis(50);
 
+/// Finds out whether the leader's process is running.
+///
+/// Raft notices a dead leader only after about a second without messages. A TCP connection to the
+/// leader's peer port shows it immediately: the connection of a killed process closes, and a new
+/// one is refused. From then on, clients get 502 instead of waiting.
+///
 /// Probes at most one node at a time. A node counts as alive until a connection to it fails.
 struct LeaderProbe {
     alive: Arc<watch::Sender<bool>>,

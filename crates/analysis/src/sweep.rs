@@ -142,10 +142,6 @@ fn is_short(setting: &Setting) -> bool {
     setting.value.len() <= MAX_NAMED_VALUE_BYTES && !setting.name.starts_with(CUSTOM_PROTOCOL_PATH)
 }
 
-// The course of a sweep: which run is next, which runs count, and when it ends.
-//
-// The page, the native engine and the CLI only execute the run that [`SweepProgress`] names.
-
 /// Why a sweep sends no more load.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum EarlyEnd {
@@ -155,6 +151,10 @@ enum EarlyEnd {
     StoreFull(String),
 }
 
+/// The course of a sweep: which run is next, which runs count, and when it ends.
+///
+/// The page, the native engine and the CLI only execute the run that [`SweepProgress`] names.
+///
 /// Invariant: the finished runs are the first of the planned ones, since a sweep skips no run.
 #[derive(Clone, Debug)]
 pub struct SweepProgress {

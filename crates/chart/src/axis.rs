@@ -390,8 +390,6 @@ pub(crate) fn data_clip_rect(frame: &PlotFrame, view: &Viewport) -> Rect {
     Rect::new(plot.x - side, plot.y - over, plot.w + 2.0 * side, plot.h + 2.0 * over)
 }
 
-// Draws the y axis of a plot. Its last label has the unit.
-
 /// How far a label may extend above or below the plot.
 const LABEL_OVERHANG_PX: f64 = 8.0;
 
@@ -429,8 +427,6 @@ pub(crate) fn draw_grid_lines(items: &mut Vec<SceneItem>, ends: Vec<[PixelPoint;
         items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColorName::Grid) });
     }
 }
-
-// Draws the x axis below a plot. Its last label has the unit.
 
 /// The ticks of an x axis whose labels don't touch. The last number has the unit.
 fn x_axis_ticks(

@@ -213,12 +213,10 @@ const DARK_COLORS: [u32; ColorName::ALL.len()] = [
     0x1b2a3f, 0x2f8f9d, 0xfdf3a8, // ramp
 ];
 
-// sRGB colours, with their conversion to a perceptual colour space.
-//
-// Colour space: OKLab (Ottosson 2020, "A perceptual color space for image processing"). Contrast:
-// WCAG 2.2.
-
 /// An opaque sRGB colour.
+///
+/// Colour space: OKLab (Ottosson 2020, "A perceptual color space for image processing"). Contrast:
+/// WCAG 2.2.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RgbColor {
     /// Red, 0 to 255.

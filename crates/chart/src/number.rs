@@ -305,12 +305,11 @@ fn remainder(value: f64, divisor: f64) -> f64 {
     value - divisor * (value / divisor).floor()
 }
 
-// Formats dates and times for an axis. The input is seconds since 1970 in the user's time zone.
-
 const MONTH_ABBREVIATIONS: [&str; 12] =
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
-/// The functions below format it themselves, because `strftime` would enlarge the page's download.
+/// Converts seconds since 1970 in the user's time zone. The functions below format it themselves,
+/// because `strftime` would enlarge the page's download.
 fn to_date_time(epoch_s: f64) -> DateTime {
     Offset::UTC.to_datetime(Timestamp::from_second(epoch_s.floor() as i64).unwrap_or_default())
 }

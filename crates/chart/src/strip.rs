@@ -377,13 +377,13 @@ impl Chart for StripChart {
     }
 }
 
-// Beeswarm layout: places dots with similar values side by side, so that their number is visible.
-// The result is deterministic.
-
 /// Number of previous dots that are checked for overlaps. It limits the work if thousands share a
 /// pixel.
 const MAX_OVERLAP_CHECKS: usize = 256;
 
+/// Beeswarm layout: places dots with similar values side by side, so that their number is visible.
+/// The result is deterministic.
+///
 /// Vertical offsets, within `±half_height`, for dots of this `radius` at the positions `xs`
 /// (pixels, in any order).
 ///

@@ -161,8 +161,6 @@ pub fn apply_input<C: CursorNavigation + ?Sized>(
     next
 }
 
-// What a chart has to tell about its values, so that input can move through them.
-
 /// Where a key moves the cursor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CursorStep {

@@ -50,9 +50,8 @@ pub(crate) fn format_csv_number(value: f64) -> String {
     if text == "-0" { "0".into() } else { text.into() }
 }
 
-// Defines a CSV table column by column, so that a heading can't get out of step with its cells.
-
-/// The columns of a table that has a line for each `L`.
+/// The columns of a table that has a line for each `L`. Each is defined with its cells, so that a
+/// heading can't get out of step with them.
 pub(crate) struct Columns<'a, L> {
     list: Vec<Column<'a, L>>,
 }

@@ -49,10 +49,6 @@ pub(crate) fn is_part_of_run(file: &str, draft: &RunDraft) -> bool {
     draft.source_info.tool == LOCUST_TOOL_NAME || path_of_run(file).is_some()
 }
 
-// Holds the files of a run until all are read.
-//
-// Invariant: the number of pending runs is limited, so memory is bounded for any number of files.
-
 /// Maximum number of runs that wait for more files. In a list sorted by name, the files of a run
 /// are close together.
 const MAX_PENDING_RUNS: usize = 8;
@@ -64,6 +60,8 @@ struct PendingRun {
 }
 
 /// Runs whose remaining files may still follow.
+///
+/// Invariant: the number of pending runs is limited, so memory is bounded for any number of files.
 #[derive(Default)]
 pub(crate) struct PendingFileGroups(VecDeque<PendingRun>);
 
@@ -167,8 +165,6 @@ fn join_parts(run: &str, parts: Vec<RunPart>) -> JoinedRun {
     }
     JoinedRun { main_file, files: files.join(", "), draft: Ok(draft) }
 }
-
-// Frames the files of a group as a tar archive, so that they are imported together.
 
 const MAX_NAME_BYTES: usize = 100;
 const BLOCK_BYTES: u64 = 512;

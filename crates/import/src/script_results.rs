@@ -109,9 +109,8 @@ fn entry_within_node_limit<'a, T: Default>(
     Some(map.entry(name.to_string()).or_default())
 }
 
-// The names of a plan's nodes in a draft. They are named by their position there, since their own
-// names may contain anything.
-
+/// The names of a plan's nodes in a draft. They are named by their position there, since their own
+/// names may contain anything.
 fn positional_name(index: usize) -> String {
     format!("node {index}")
 }

@@ -270,12 +270,10 @@ impl<R: Read> Read for SizeLimitedReader<R> {
     }
 }
 
-// Decompresses Zstandard. The library reads only one frame, and a file may have several.
-
 /// A read decodes blocks until this much is ready, however large its buffer is.
 const MAX_DECODE_AHEAD_BYTES: usize = 1 << 16;
 
-/// The frames of a Zstandard file, one after another.
+/// Decompresses Zstandard. The library reads only one frame, and a file may have several.
 struct ZstdFrameReader<R: Read> {
     inner: BufReader<R>,
     frame: Option<Box<ruzstd::decoding::FrameDecoder>>,

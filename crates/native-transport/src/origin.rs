@@ -142,11 +142,6 @@ impl IdleConnections {
     }
 }
 
-// The HTTP/2 connections that the requests to one address share, if their number is limited.
-//
-// Requests wait in one queue for a free stream on any connection. Connections are opened and
-// probed in the background, so that a slow one holds up no request that another can carry.
-
 /// After a failed connection, the others carry the load for this long.
 const REOPEN_DELAY: Duration = Duration::from_secs(1);
 /// A silent connection is replaced unless it responds to a PING within the time that the request
@@ -154,6 +149,10 @@ const REOPEN_DELAY: Duration = Duration::from_secs(1);
 const MIN_PING_TIMEOUT: Duration = Duration::from_millis(500);
 const MAX_PING_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// The HTTP/2 connections that the requests to one address share, if their number is limited.
+///
+/// Requests wait in one queue for a free stream on any connection. Connections are opened and
+/// probed in the background, so that a slow one holds up no request that another can carry.
 #[derive(Debug, Default)]
 struct SharedConnections {
     slots: RefCell<Vec<Rc<Slot>>>,

@@ -403,9 +403,6 @@ impl ProtocolChoice {
     }
 }
 
-// Guesses what kind of text is in the box. It is not parsed, so that a half-typed command or
-// document is not taken for addresses.
-
 /// # Errors
 /// The text is an invalid plan, or only has a plan's keys somewhere.
 fn read_if_plan(text: &str) -> Result<Option<PlanDraft>, String> {
@@ -438,7 +435,8 @@ fn has_any_key(text: &str, keys: &[&str]) -> bool {
     keys.iter().copied().any(has_key)
 }
 
-/// Whether a text has requests, and not only addresses.
+/// Whether a text has requests, and not only addresses. The text is not parsed, so that a
+/// half-typed command or document is not taken for addresses.
 pub fn has_requests(text: &str) -> bool {
     has_any_key(text, &PLAN_KEYS) || has_requests_to_import(text)
 }

@@ -332,9 +332,6 @@ pub(crate) fn blank_comments_and_trailing_commas(text: &[u8]) -> Vec<u8> {
     out
 }
 
-// Finds the paths and lines of the values in a JSON text, for error messages. This is only done
-// after an error: deserializers that track the path of every value take three times as long.
-
 /// One step of a path.
 enum PathSegment<'t> {
     /// In the object that begins at this offset, at this key; no key yet before the first one.
@@ -344,7 +341,8 @@ enum PathSegment<'t> {
 }
 
 /// Calls `visit` with the path and the offset of each key and each list item. Returns the path at
-/// the end of the text.
+/// the end of the text. It is only used after an error: deserializers that track the path of every
+/// value take three times as long.
 fn scan<'t>(
     text: &'t [u8],
     visit: &mut dyn FnMut(&[PathSegment<'t>], usize),

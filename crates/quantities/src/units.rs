@@ -5,12 +5,10 @@ use std::ops::{Add, AddAssign, Sub};
 
 use serde::{Deserialize, Serialize};
 
-// The duration newtype that public signatures use instead of bare numbers.
-//
-// Durations and instants are always whole microseconds. Milliseconds appear only in display text,
-// plan files and JavaScript timers.
-
 /// A duration, or an instant counted from the start of a clock, in microseconds.
+///
+/// Durations and instants are always whole microseconds. Milliseconds appear only in display text,
+/// plan files and JavaScript timers.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]

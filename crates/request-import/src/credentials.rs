@@ -14,9 +14,8 @@ use crate::imported_request::ImportedRequest;
 use crate::notes::{NoteKind, Notes};
 use crate::placeholders::{Placeholders, VARIABLE_START};
 
-// The secret that a source contained. It is kept apart from the protocol.
-
-/// The API key or `user:password` that the source contained, for the form's Credentials field.
+/// The API key or `user:password` that the source contained, for the form's Credentials field. It
+/// is kept apart from the protocol.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ImportedCredentials(pub String);
 
@@ -51,8 +50,8 @@ impl ImportedCredentials {
     }
 }
 
-// Chooses the header that carries the API key. Values of secrets never enter a protocol.
-
+/// Chooses the header that carries the API key. Values of secrets never enter a protocol.
+///
 /// The headers with secrets, and the number of requests that send each.
 #[derive(Debug, Default)]
 pub(crate) struct AuthHeaderCounts(Vec<(AuthSpec, usize)>);
@@ -123,9 +122,8 @@ pub(crate) fn basic_authorization(credentials: &str) -> String {
     }
 }
 
-// Pasted cookies. They are the credentials of a native run, so they never enter a protocol.
-
-/// Whether the imported requests may have cookies, which only the native engine can send.
+/// Whether the imported requests may have cookies, which only the native engine can send. They are
+/// the credentials of a native run, so they never enter a protocol.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum PastedCookies {
     #[default]

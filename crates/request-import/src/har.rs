@@ -336,9 +336,7 @@ fn encode_form_field_if_needed(text: &str) -> String {
     if is_encoded { text.into() } else { encode_query_value(text) }
 }
 
-// Reads the fields of a HAR entry. Recorders omit fields or give them other types, so each is read
-// on its own.
-
+/// Recorders omit fields or give them other types, so each field is read on its own.
 fn text_at<'a>(entry: &'a Value, pointer: &str) -> Option<&'a str> {
     entry.pointer(pointer).and_then(Value::as_str)
 }

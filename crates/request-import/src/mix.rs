@@ -462,9 +462,8 @@ fn note_operations_that_are_off(file: &ProtocolFile, notes: &mut Notes) {
     }
 }
 
-// Replaces an ID that the client has chosen by the key, so that the requests use new records.
-
-/// Where a create has an ID in its body, and a path has the same one, uses `${key}` in both.
+/// Where a create has an ID in its body, and a path has the same one, uses `${key}` in both. The
+/// requests then use new records.
 fn replace_client_chosen_ids(file: &mut ProtocolFile, notes: &mut Notes) {
     for create in 0..file.operations.len() {
         let mut spec = file.operations[create].clone();

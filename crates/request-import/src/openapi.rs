@@ -246,8 +246,6 @@ fn external_ref_notes(document: &Value) -> Vec<String> {
     files.iter().map(note).collect()
 }
 
-// Selects the operations to import. A risky one is only imported if the user names it.
-
 /// Maximum number of operations that a note names.
 const MAX_NAMED_OPERATIONS: usize = 5;
 

@@ -64,16 +64,16 @@ pub(crate) fn is_known_placeholder(name: &str) -> bool {
     name.starts_with(MARKER_SIGN) || is_request_placeholder(name)
 }
 
-// Temporary placeholders such as `${~response-1~}`, for values whose final names are not known
-// yet.
-//
-// A marker is stored without its closing brace, because an encoder such as `|raw` may precede
-// that.
-
 /// Encloses the name in a marker.
 pub(crate) const MARKER_SIGN: char = '~';
 pub(crate) const MARKER_START: &str = "${~";
 
+/// Temporary placeholders such as `${~response-1~}`, for values whose final names are not known
+/// yet.
+///
+/// A marker is stored without its closing brace, because an encoder such as `|raw` may precede
+/// that.
+///
 /// The placeholder that stands for a reference during the import, without the closing brace.
 pub(crate) fn reference_marker(name: &str) -> String {
     format!("{MARKER_START}{name}{MARKER_SIGN}")

@@ -202,16 +202,14 @@ fn jq_filter(jq: &ShellCommand) -> Option<&str> {
     jq.args.iter().map(String::as_str).find(|arg| arg.starts_with('.'))
 }
 
-// Guesses which part of a response a pipeline with grep, awk or sed extracts. Their patterns are
-// not parsed, only searched for the usual idioms.
-
 /// Shorter words in a pattern are taken for syntax, such as the `s` of sed or the `NF` of awk.
 const MIN_COOKIE_NAME_BYTES: usize = 3;
 const MIN_HEADER_NAME_BYTES: usize = 4;
 /// A longer word is taken for an option with its value, and not for a group such as `-sSi`.
 const MAX_SHORT_OPTIONS_BYTES: usize = 6;
 
-/// `id=([0-9]+)` for `grep -oP 'id=\K[0-9]+'`, or for the same with a look-behind.
+/// `id=([0-9]+)` for `grep -oP 'id=\K[0-9]+'`, or for the same with a look-behind. The pattern is
+/// not parsed, only searched for the usual idioms.
 fn find_grep_pattern(filters: &[ShellCommand]) -> Option<CaptureSpec> {
     let grep = filters.first().filter(|filter| filter.args[0] == "grep")?;
     let (before, value) = grep.args.iter().find_map(|arg| {

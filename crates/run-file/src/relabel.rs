@@ -86,9 +86,9 @@ fn parse_imported_run_without_names(json: &str) -> Option<RunFile> {
     Some(run)
 }
 
-// Edits the top-level members of a JSON object as text, so that all other bytes stay the same. A
-// key is given with its quotes.
-
+/// Edits the top-level members of a JSON object as text, so that all other bytes stay the same. A
+/// key is given with its quotes.
+///
 /// The member follows the name. Without a value, it is removed.
 fn replace_member(json: &str, key: &[u8], value: Option<&impl Serialize>) -> Option<String> {
     let json = remove_member(json, key)?;

@@ -192,12 +192,6 @@ impl BucketedSample {
     }
 }
 
-// The quantile rule for comparisons: Hyndman and Fan's eighth (The American Statistician 50,
-// 1996).
-//
-// For any sample size, its result is about as often too high as too low. With the rank `ceil(p
-// n)`, p99 of 300 samples would tend to be lower than p99 of 399.
-
 /// `count` samples that are spread evenly over `low..low + width`.
 pub(crate) struct SampleCell {
     pub low: f64,
@@ -205,6 +199,12 @@ pub(crate) struct SampleCell {
     pub count: u64,
 }
 
+/// The quantile rule for comparisons: Hyndman and Fan's eighth (The American Statistician 50,
+/// 1996).
+///
+/// For any sample size, its result is about as often too high as too low. With the rank `ceil(p
+/// n)`, p99 of 300 samples would tend to be lower than p99 of 399.
+///
 /// The fractional rank, from 1, of the p-quantile of `n` samples.
 pub(crate) fn median_unbiased_rank(n: f64, p: f64) -> f64 {
     ((n + 1.0 / 3.0) * p + 1.0 / 3.0).clamp(1.0, n.max(1.0))

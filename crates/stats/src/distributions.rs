@@ -8,10 +8,6 @@
 
 use libm::{erfc, exp, lgamma, log, log1p};
 
-// The standard normal distribution.
-//
-// Source of the quantile: Wichura's AS 241 (Applied Statistics 37, 1988).
-
 /// P(Z <= z) of the standard normal distribution.
 pub(crate) fn normal_cdf(z: f64) -> f64 {
     0.5 * erfc(-z / core::f64::consts::SQRT_2)
@@ -19,6 +15,8 @@ pub(crate) fn normal_cdf(z: f64) -> f64 {
 
 /// Quantile of the standard normal distribution: negative infinity at 0, infinity at 1, NaN outside
 /// [0, 1].
+///
+/// Source of the quantile: Wichura's AS 241 (Applied Statistics 37, 1988).
 pub fn normal_quantile(p: f64) -> f64 {
     if !(0.0..=1.0).contains(&p) {
         return f64::NAN;
@@ -107,11 +105,9 @@ const FAR_TAIL_DENOMINATOR: [f64; 8] = [
     2.044_263_103_389_939_8e-15,
 ];
 
-// The chi-squared distribution.
-//
-// Source: incomplete gamma, DLMF 8.7.1 and 8.9.2.
-
 /// P(X > x) of the chi-squared distribution with `df` degrees of freedom.
+///
+/// Source: incomplete gamma, DLMF 8.7.1 and 8.9.2.
 pub(crate) fn chi2_upper_tail(x: f64, df: f64) -> f64 {
     if !(x >= 0.0 && df > 0.0) {
         return f64::NAN;
@@ -236,15 +232,13 @@ pub fn clopper_pearson_interval(hits: u64, trials: u64, level: f64) -> [f64; 2] 
     [low, high]
 }
 
-// The beta distribution.
-//
-// Source: continued fraction of the incomplete beta, DLMF 8.17.22, by Lentz's method (Thompson and
-// Barnett 1986).
-
 /// Regularised incomplete beta function I_x(a, b), the distribution function of Beta(a, b) at `x`.
 ///
 /// `x` is clamped to [0, 1]. The result is NaN if `a` or `b` is not positive and finite, or if `x`
 /// is NaN.
+///
+/// Source: continued fraction of the incomplete beta, DLMF 8.17.22, by Lentz's method (Thompson and
+/// Barnett 1986).
 fn regularized_incomplete_beta(a: f64, b: f64, x: f64) -> f64 {
     if !(a > 0.0 && b > 0.0 && a.is_finite() && b.is_finite()) || x.is_nan() {
         return f64::NAN;

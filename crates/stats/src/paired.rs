@@ -92,16 +92,16 @@ fn walsh_interval(walsh: &[f64], n: usize, level: f64) -> Option<LogRatioInterva
     })
 }
 
-// Wilcoxon's signed-rank distribution: exact up to 50 pairs, and the normal approximation for
-// more.
-//
-// Sources: Wilcoxon, Biometrics Bulletin 1, 1945; the counts by the recurrence over subsets of
-// ranks (Hollander, Wolfe and Chicken, *Nonparametric Statistical Methods*, 3.1); intervals from
-// Walsh averages, ibid. 3.3.
-
 /// The maximum number of pairs for the exact distribution.
 const MAX_PAIRS_FOR_EXACT_DISTRIBUTION: usize = 50;
 
+/// Wilcoxon's signed-rank distribution: exact up to 50 pairs, and the normal approximation for
+/// more.
+///
+/// Sources: Wilcoxon, Biometrics Bulletin 1, 1945; the counts by the recurrence over subsets of
+/// ranks (Hollander, Wolfe and Chicken, *Nonparametric Statistical Methods*, 3.1); intervals from
+/// Walsh averages, ibid. 3.3.
+///
 /// For each sum of ranks, how many of the 2^n sign choices give it.
 fn rank_sum_counts(ranks: &[usize]) -> Vec<f64> {
     let mut ways = vec![0.0; ranks.iter().sum::<usize>() + 1];

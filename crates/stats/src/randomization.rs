@@ -357,10 +357,6 @@ fn weighted_sum(row: &[f64], prepared: &WinsorizedMetric) -> f64 {
     row.iter().zip(&prepared.values).map(|(w, v)| w * v).sum()
 }
 
-// The weights of the pairs in the estimate, for each order that the pairs could have had.
-//
-// An order has one number per pair: +1 if A ran first, -1 if B did.
-
 /// The maximum number of pairs for which all orders are tried.
 const MAX_PAIRS_FOR_EXACT_TEST: usize = 13;
 /// The number of random orders for more pairs than that.
@@ -373,6 +369,8 @@ fn sign_flip_weights(pairs: usize, flips: u32) -> Vec<f64> {
 }
 
 /// The weights of half the difference between the mean of the AB pairs and that of the BA pairs.
+///
+/// An order has one number per pair: +1 if A ran first, -1 if B did.
 fn order_weights(orders: &[f64], a_first: usize) -> Vec<f64> {
     let pairs_in_order = |order: f64| if order > 0.0 { a_first } else { orders.len() - a_first };
     orders.iter().map(|order| order / (2.0 * pairs_in_order(*order).max(1) as f64)).collect()
@@ -401,8 +399,6 @@ fn other_orders(actual: &[f64], a_first: usize, seed: u64) -> Vec<Vec<f64>> {
     others
 }
 
-// Limits outliers, so that a single pair can't dominate a test.
-
 /// Values are winsorized at this many standard deviations (estimated from the median absolute
 /// deviation) from the median. For normal values, the estimate is 95 % as efficient as the mean
 /// (Huber).
@@ -410,7 +406,8 @@ const HUBER_K: f64 = 1.345;
 /// The standard deviation of normal values, divided by their median absolute deviation.
 const MAD_TO_SD: f64 = 1.4826;
 
-/// Clamps values to [`HUBER_K`] robust standard deviations around `center`.
+/// Clamps values to [`HUBER_K`] robust standard deviations around `center`. A single pair then
+/// can't dominate a test.
 fn winsorize(values: &mut [f64], center: f64) {
     let distances: Vec<f64> = values.iter().map(|v| (v - center).abs()).collect();
     let max_distance = HUBER_K * MAD_TO_SD * median_of_sorted(&sorted_copy(&distances));

@@ -147,16 +147,14 @@ pub fn section_percentiles_or_rates(
     merge_into_sections(seconds).iter().map(positive_value).collect()
 }
 
-// Corrects the standard error from the sections of a run for the correlation between its seconds.
-//
-// Source of the bias of the lag-1 correlation: Marriott and Pope, Biometrika 41, 1954.
-
 /// This many standard errors are added to the estimated correlation.
 const CORRELATION_SAFETY_ERRORS: f64 = 3.0;
 /// The upper limit of the corrected correlation.
 const MAX_CORRELATION: f64 = 0.98;
 
 /// The correlation between the seconds of a run, and the correction for it.
+///
+/// Source of the bias of the lag-1 correlation: Marriott and Pope, Biometrika 41, 1954.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct AutocorrelationCorrection {
     /// Correlation between the levels of neighbouring seconds.
@@ -206,11 +204,9 @@ fn ar1_variance_of_mean(phi: f64, n: f64) -> f64 {
     (1.0 + phi) / (apart * n) - 2.0 * phi * (1.0 - libm::pow(phi, n)) / (n * apart).powi(2)
 }
 
-// One statistic of a run, with the confidence intervals that follow from its sections.
-//
-// Source of the degrees of freedom of a ratio: Welch, Biometrika 34, 1947.
-
 /// A statistic of a run, with its standard error from the sections.
+///
+/// Source of the degrees of freedom of a ratio: Welch, Biometrika 34, 1947.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct SectionEstimate {
     pub value: f64,

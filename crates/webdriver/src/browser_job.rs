@@ -176,10 +176,6 @@ impl Checkpoint {
     }
 }
 
-// The commands that control a job in the page, through `window.fwit`
-// (docs/reference/automation.md). Each script is next to the function that writes its arguments
-// and reads its reply.
-
 /// Shorter than that of other commands, so that a lost browser is noticed soon.
 const POLL_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -196,6 +192,7 @@ const START_SCRIPT: &str = "const job = window.fwitJob = { outcome: null };
         (file) => { job.outcome = { file }; },
         (error) => { job.outcome = { problems: listProblems(error) }; });";
 
+/// Starts a job in the page, through `window.fwit` (docs/reference/automation.md).
 async fn start_job(
     session: &BrowserSession,
     request: &JobRequest<'_>,

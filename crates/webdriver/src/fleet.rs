@@ -201,12 +201,6 @@ fn strip_url_credentials(url: &str) -> String {
     }
 }
 
-// Starts browsers with Chromium's sandbox wherever it works.
-//
-// Chromium does not start with its sandbox as root, or where user namespaces are forbidden, as in
-// most containers. chromedriver then reports only that the browser has exited, so the only test is
-// whether it starts without the sandbox.
-
 const ROOT_WARNING: &str = "Chromium runs without its sandbox, because fwit runs as root.";
 const FALLBACK_WARNING: &str =
     "Chromium runs without its sandbox, because it exited when it was started with one.";
@@ -220,6 +214,10 @@ struct BrowserStart {
 
 /// Starts one browser at each server, and warns once if any of them runs without its sandbox.
 /// `is_root` describes this process.
+///
+/// Chromium does not start with its sandbox as root, or where user namespaces are forbidden, as in
+/// most containers. chromedriver then reports only that the browser has exited, so the only test is
+/// whether it starts without the sandbox.
 async fn start_browsers<'a>(
     servers: impl Iterator<Item = &'a String>,
     requested: &RequestedBrowser,

@@ -506,13 +506,11 @@ const ALL_PERMISSIONS_PROMPT: NetworkPermissions = NetworkPermissions {
     local: Some(BrowserPermissionState::Prompt),
 };
 
-// Probes the status of the form's nodes.
-//
-// A probe is the protocol's status request, and never one of the user's requests. It has the API
-// key only if that was entered for these nodes.
-
 /// Probes each node whose state passes `should_probe`, independently of the others. The future
 /// completes when all probes have finished. The form is updated even if the future is dropped.
+///
+/// A probe is the protocol's status request, and never one of the user's requests. It has the API
+/// key only if that was entered for these nodes.
 fn probe_nodes(
     form: PlanFormState,
     engine: EngineClient,

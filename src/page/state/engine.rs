@@ -690,8 +690,6 @@ impl EngineClient {
     }
 }
 
-// What the engine reports of a run in progress, so that the page can save it.
-
 /// A checkpoint of the run or experiment in progress.
 pub enum ProgressCheckpoint {
     /// The state of a run, every five seconds.

@@ -105,12 +105,10 @@ fn render_service_worker(files: &FileMap, build: &str, path_segment: &str) -> St
         .replace("@MANUAL@", &list(&mut manual))
 }
 
-// Clears a hosted folder for a new page. Files that the builder did not write stay.
-
 /// The files and folders, besides builds, that a new page replaces.
 const REPLACED_ENTRIES: [&str; 4] = ["index.html", "sw.js", "slash.js", "docs"];
 
-/// Removes the page, and all builds except the latest.
+/// Removes the page, and all builds except the latest. Files that the builder did not write stay.
 fn remove_previous_page(out: &Path) -> Result<()> {
     let Ok(entries) = fs::read_dir(out) else { return Ok(()) };
     let last = read_build_name(out).ok();

@@ -165,9 +165,8 @@ impl<'a> MarkdownPage<'a> {
     }
 }
 
-// Gives headings the same ids as GitHub does, so that a link works in both places.
-
-/// Gives each heading the same id as GitHub. Returns the text of the first heading.
+/// Gives each heading the same id as GitHub. Returns the text of the first heading. A link then
+/// works in both places.
 fn assign_heading_ids_and_get_title(events: &mut [Event<'_>]) -> String {
     let mut title = String::new();
     let mut slug_counts: BTreeMap<String, usize> = BTreeMap::new();

@@ -78,8 +78,8 @@ pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
     )
 }
 
-// The operations whose errors the plan expects, because it has a threshold for them.
-
+/// The operations whose errors the plan expects, because it has a threshold for them.
+///
 /// The operation of each error threshold; `None` for one that covers all operations.
 struct ErrorThresholds(Vec<Option<String>>);
 

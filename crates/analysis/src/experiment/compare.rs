@@ -552,9 +552,9 @@ fn median_delay(periods: &[&PeriodMetrics]) -> ClientDelay {
     }
 }
 
-// The A-A control: compares neighbouring periods of the same variant. There is no true difference
-// to find.
-
+/// The A-A control: compares neighbouring periods of the same variant. There is no true difference
+/// to find.
+///
 /// The primary metrics, over the periods of the first variant and those of `variant`.
 fn compare_with_itself(
     compared: &VariantComparisons,

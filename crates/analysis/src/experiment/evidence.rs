@@ -178,12 +178,6 @@ impl<'a> PairEstimator<'a> {
     }
 }
 
-// Compares a tail of all periods together, if single periods have too few samples for it.
-//
-// The test is of each period's share of requests above the percentile of both variants together.
-// That limit does not depend on which period belongs to which variant, so the randomization test
-// stays exact. One period with a stall can't pass it.
-
 /// The periods of a variant, in the order of their pairs.
 #[derive(Clone, Copy)]
 pub(super) struct VariantPeriods<'a> {
@@ -191,6 +185,12 @@ pub(super) struct VariantPeriods<'a> {
     pub metrics: &'a [&'a PeriodMetrics],
 }
 
+/// Compares a tail of all periods together, if single periods have too few samples for it.
+///
+/// The test is of each period's share of requests above the percentile of both variants together.
+/// That limit does not depend on which period belongs to which variant, so the randomization test
+/// stays exact. One period with a stall can't pass it.
+///
 /// Leaves out the groups of operations that have too few samples even together.
 fn test_pooled_tails(
     tests: &PairTests,

@@ -201,9 +201,6 @@ pub const MAX_PAIRS: u32 = 200;
 pub const PERIOD_RANGE_S: std::ops::RangeInclusive<f64> = 2.0..=3_600.0;
 pub const MAX_VARIANTS: usize = 8;
 
-// Computes a variant's plan: the base plan with some fields changed. Fields are identified by
-// their path in the plan file.
-
 /// Fields that variants can't change: the experiment sets them itself, or changes would make the
 /// variants incomparable.
 pub(super) const FIXED_PLAN_PATHS: [&str; 6] =

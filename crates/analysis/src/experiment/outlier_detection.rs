@@ -136,8 +136,6 @@ pub(super) fn outlier_period_note(
     (!notes.is_empty()).then(|| notes.join(" "))
 }
 
-// Detects that a period is worse because of the variant that ran before it.
-
 /// Minimum number of periods that must follow each variant for a carryover test.
 const MIN_PERIODS_PER_PREDECESSOR: usize = 4;
 /// A carryover effect is reported if the t statistic exceeds this. With ten periods, that happens

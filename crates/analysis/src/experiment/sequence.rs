@@ -145,8 +145,8 @@ fn list_pending_pairs(experiment: &Experiment, finished: &[PeriodRecord]) -> Vec
     pending
 }
 
-// Judges an experiment between its pairs, so that it can end early.
-
+/// Judges an experiment between its pairs, so that it can end early.
+///
 /// Verdicts on the pairs so far. They are based only on e-values, so they are valid at any time.
 fn interim_verdicts(file: &ExperimentFile) -> Vec<InterimVerdict> {
     let Ok(compared) = compare::interim_primary_comparisons(file) else { return Vec::new() };

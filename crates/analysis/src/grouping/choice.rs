@@ -384,8 +384,6 @@ fn if_few_are_missing(kept: Vec<usize>, total: usize) -> Option<Vec<usize>> {
     (missing > 0 && missing as f64 <= MAX_SHARE_APART * total as f64).then_some(kept)
 }
 
-// Decides whether runs are regular enough for groups. Otherwise they are only listed.
-
 /// A grid is nearly complete if this share of its cells has runs.
 const MIN_FILLED_SHARE: f64 = 0.75;
 
@@ -403,6 +401,8 @@ fn have_different_loads(grouping: &Grouping, runs: &[&RunView]) -> bool {
     has_load_dimension || are_clients_a_setting
 }
 
+/// Decides whether runs are regular enough for groups. Otherwise they are only listed.
+///
 /// Both lists have one entry per given run.
 fn is_regular(grouping: &Grouping, all_runs: &[&RunView], all_paths: &[String]) -> bool {
     let runs = grouping.select(all_runs);

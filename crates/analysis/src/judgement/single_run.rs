@@ -151,8 +151,6 @@ impl FailingNode {
     }
 }
 
-// What the headline of a single run may report, as types. `fwit-view-model` words them.
-
 /// From this ratio of their medians on, reads and writes are reported separately.
 const MIN_READ_WRITE_RATIO: f64 = 1.03;
 

@@ -62,15 +62,13 @@ fn describe_shared_address(file: &RunFile) -> Option<String> {
     ))
 }
 
-// Finds “not found” responses that suggest a wrong path or missing keys. Their latencies are
-// misleadingly short.
-
 /// If more than this fraction of the non-error responses is “not found” …
 const MOSTLY_NOT_FOUND_SHARE: f64 = 0.95;
 /// … and there are at least this many of them, the keys, the address or the path may be wrong.
 const MIN_RESPONSES_FOR_WARNING: u64 = 20;
 
-/// Which responses were “not found”.
+/// Finds “not found” responses that suggest a wrong path or missing keys. Their latencies are
+/// misleadingly short.
 enum NotFound {
     NearlyAll {
         share: f64,

@@ -329,9 +329,6 @@ fn reliable_client_mean(
     (mean.count >= MIN_SAMPLES_PER_CLIENT).then_some(PooledMeanLatency { sd_us, ..mean })
 }
 
-// Finds two groups of clients by their nodes. A rank test needs only a few requests per client,
-// so it also works for short and noisy runs.
-
 const MIN_CLIENTS_PER_NODE: usize = 3;
 /// Between the median clients of the nodes on both sides of the gap.
 const MIN_RATIO: f64 = 2.0;
@@ -348,6 +345,9 @@ struct NodeClients<'a> {
     median_us: f64,
 }
 
+/// Finds two groups of clients by their nodes. A rank test needs only a few requests per client,
+/// so it also works for short and noisy runs.
+///
 /// The indexes of the fast clients, and of the slow ones.
 fn split_by_node(clients: &[ClientMeanLatencies], kind: DataAccessKind) -> Option<Vec<Vec<usize>>> {
     let nodes = nodes_fastest_first(clients, kind)?;

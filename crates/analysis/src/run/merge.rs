@@ -549,9 +549,7 @@ fn evaluate_merged_run(plan: &Plan, file: &mut RunFile) {
     }
 }
 
-// Represents means as whole numbers, so that their sums do not depend on the order.
-
-/// Converts a value to whole thousandths.
+/// Converts a value to whole thousandths. Sums of whole numbers do not depend on their order.
 fn to_thousandths(value: f64) -> u64 {
     (value * 1e3).round() as u64
 }

@@ -141,8 +141,6 @@ fn is_multiplexed(probe_result: &AddressProbeResult) -> bool {
     versions.iter().any(|version| version.label() == probe_result.http_version)
 }
 
-// How many addresses each node needs, so that no client waits for a connection.
-
 /// How many clients can send to one node at the same time. With leader-sticky clients, all of them
 /// use the leader. So do writes, which are redirected there. Otherwise, a node has the clients
 /// whose home it is. Homes are chosen at random, so this is 1.5 times the average.

@@ -124,10 +124,10 @@ impl ServerMetricsLog {
     }
 }
 
-// Reads the text format of Prometheus:
-// <https://prometheus.io/docs/instrumenting/exposition_formats/>. Gauges and counters in
-// OpenMetrics have the same format.
-
+/// Reads the text format of Prometheus:
+/// <https://prometheus.io/docs/instrumenting/exposition_formats/>. Gauges and counters in
+/// OpenMetrics have the same format.
+///
 /// Reads the metrics with these names from a node's text. Values with the same name and different
 /// labels are added up. `None` if the text has none of the names.
 pub(super) fn parse_prometheus_metrics(

@@ -87,13 +87,12 @@ impl SlowestSample {
     }
 }
 
-// Times the hops before a request's last one in the same way as the last one. Otherwise this
-// machine's delay would count only against clients that are redirected.
-
 /// The time that a request's earlier hops spent on this machine. A browser reports their timings
 /// later, but before that of the last hop.
 pub type HopOverhead = Rc<Cell<Micros>>;
 
+/// Times the hops before a request's last one in the same way as the last one. Otherwise this
+/// machine's delay would count only against clients that are redirected.
 #[derive(Debug)]
 pub(super) struct EarlierHop {
     sent: Micros,

@@ -122,8 +122,6 @@ fn truncate_to_one_line(text: &str, max_chars: usize) -> String {
     pieces.flat_map(str::chars).take(max_chars).collect()
 }
 
-// Removes the key from a message, so that the messages of different keys are equal.
-
 /// A key of this length does not occur in a message by chance.
 const MIN_DISTINCTIVE_KEY_BYTES: usize = 8;
 pub(crate) const KEY_PLACEHOLDER: &str = "${key}";

@@ -176,11 +176,11 @@ impl ClientKeys {
     }
 }
 
-// A client's items, by pool. An item that is lent out is in no pool.
-
 /// How many of its newest items a client considers if it may not use the one that it has drawn.
 const MAX_ALTERNATIVE_ITEMS: usize = 16;
 
+/// A client's items, by pool. An item that is lent out is in no pool.
+///
 /// The oldest item of a pool comes first.
 #[derive(Debug)]
 struct ItemPools {

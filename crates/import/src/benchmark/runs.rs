@@ -139,11 +139,6 @@ pub(super) fn split_runs<'a>(text: &str, lines: &'a [Line], limit: usize) -> Vec
     runs
 }
 
-// Finds the lines at which the runs of the known programs begin.
-//
-// A run begins at a banner, or where a field of its signature is repeated outside of a known
-// section.
-
 /// A field is identified by this many of its lower-case letters, which leaves out its value.
 const FIELD_KEY_LETTERS: usize = 12;
 
@@ -155,6 +150,9 @@ struct RunStart {
 }
 
 /// Follows one program through a text.
+///
+/// A run begins at a banner, or where a field of its signature is repeated outside of a known
+/// section.
 struct ToolScanner {
     tool: &'static Tool,
     signature: Pattern,

@@ -269,11 +269,9 @@ struct TimeOrigin {
     shift_s: i64,
 }
 
-// Derives the ID of an imported run from its content.
-//
-// The fields that are hashed, and their order, must not change: a file would get another ID.
-
 /// An ID that is the same whenever the same file is opened.
+///
+/// The fields that are hashed, and their order, must not change: a file would get another ID.
 fn stable_run_id(run: &RunFile, started_us: i64) -> String {
     // The standard library's default algorithm may change with Rust's version.
     let mut hash = siphasher::sip::SipHasher13::new();

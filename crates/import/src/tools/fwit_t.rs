@@ -382,9 +382,7 @@ fn parse_failure_line(line: &str) -> Option<OutputLine<'_>> {
     Some(OutputLine::Failed { at_us: parse_rfc3339_to_epoch_us(at), client, text: text.trim() })
 }
 
-// Reads values from fwit-t's JSON log lines. They are searched as text, so that a damaged line
-// still yields them.
-
+/// Log lines are searched as text, so that a damaged line still yields its values.
 fn parse_log_time_epoch_us(line: &str) -> Option<i64> {
     const TIME_KEY: &str = "\"time\":\"";
     let json = line.starts_with(['{', '"']);

@@ -1,4 +1,6 @@
 //! Parses JSON documents, with line and column in errors.
+//!
+//! Invariant: counts, times and rates are finite, non-negative and within the limits of a run file.
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -68,10 +70,6 @@ fn json_parse_error(format: &str, error: &serde_json::Error) -> ImportError {
 fn error_location(error: &serde_json::Error) -> String {
     format!("line {}, column {}", error.line(), error.column())
 }
-
-// Reads numbers from JSON values, which may have any type in a malformed file.
-//
-// Invariant: counts, times and rates are finite, non-negative and within the limits of a run file.
 
 const MAX_COUNT: f64 = 1e12;
 

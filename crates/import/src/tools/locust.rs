@@ -9,6 +9,8 @@
 //! - Latency: from sending to the end of the response, including failed requests; in ms, rounded to
 //!   two significant digits from 100 ms.
 //! - Not in the file: failure reasons, per-second latencies, URLs and users.
+//!
+//! Invariant: each request is counted once, whatever the sum rows are called and wherever they are.
 
 pub(super) mod csv_files;
 mod history;
@@ -226,11 +228,6 @@ fn add_per_second_counts(
     }
 }
 
-// Separates the rows of Locust's stats table: single request names, the aggregate row, and sum
-// rows that someone added in a spreadsheet.
-//
-// Invariant: each request is counted once, whatever the sum rows are called and wherever they are.
-
 /// The name of the row that sums up all names, in old versions.
 const LEGACY_AGGREGATE_NAME: &str = "Total";
 
@@ -404,12 +401,11 @@ fn merge_failure_reasons(run: &mut RunDraft, failures: &RunDraft) {
     }
 }
 
-// Imports Locust's `_failures.csv`, which has the failure reasons. It does not count requests, so
-// it can only be imported together with another file of the same run. `_exceptions.csv` and the
-// old percentile file are recognized, but add nothing.
-//
-// Imported: method, name, error, occurrences, and first and last timestamp (RFC 3339, since 2.43).
-
+/// Imports Locust's `_failures.csv`, which has the failure reasons. It does not count requests, so
+/// it can only be imported together with another file of the same run. `_exceptions.csv` and the
+/// old percentile file are recognized, but add nothing.
+///
+/// Imported: method, name, error, occurrences, and first and last timestamp (RFC 3339, since 2.43).
 pub const FAILURES_IMPORTER: Importer = Importer {
     tool: "Locust",
     format: "failures CSV",
@@ -533,8 +529,6 @@ fn add_ok_and_failed_counts(
         draft.warn_routinely(NO_FAILURE_REASONS_WARNING);
     }
 }
-
-// What each kind of Locust's files always lacks. Another file of the same run may have it.
 
 /// The warning for every file with percentiles.
 const PERCENTILES_ONLY_WARNING: RoutineWarning =

@@ -158,9 +158,7 @@ impl VegetaResultCollector {
     }
 }
 
-// Imports vegeta's results as CSV (`vegeta encode --to csv`): 12 columns, or nine in old versions.
-// See [`super::vegeta`] for the fields.
-
+/// Imports vegeta's results as CSV (`vegeta encode --to csv`): 12 columns, or nine in old versions.
 pub const CSV_IMPORTER: Importer = Importer {
     tool: "vegeta",
     format: "CSV",
@@ -274,16 +272,15 @@ fn add_csv_row<'r>(
     true
 }
 
-// Imports vegeta's JSON report (`vegeta report --type json`). Format:
-// <https://github.com/tsenart/vegeta>, `lib/metrics.go`. The fixtures are synthetic, modeled on
-// vegeta 12.
-//
-// - Imported: latencies, buckets, duration, wait, requests, rate, status codes, errors, earliest.
-// - Ignored: byte counts, which a run does not store.
-// - Timestamps: wall clock of the first request, and durations in nanoseconds. A run lasts from
-//   the first request to the last response, so its rate is what vegeta calls throughput.
-// - Not in the file: URLs, per-second values, and how often each error occurred.
-
+/// Imports vegeta's JSON report (`vegeta report --type json`). Format:
+/// <https://github.com/tsenart/vegeta>, `lib/metrics.go`. The fixtures are synthetic, modeled on
+/// vegeta 12.
+///
+/// - Imported: latencies, buckets, duration, wait, requests, rate, status codes, errors, earliest.
+/// - Ignored: byte counts, which a run does not store.
+/// - Timestamps: wall clock of the first request, and durations in nanoseconds. A run lasts from
+///   the first request to the last response, so its rate is what vegeta calls throughput.
+/// - Not in the file: URLs, per-second values, and how often each error occurred.
 pub const REPORT_IMPORTER: Importer = Importer {
     tool: "vegeta",
     format: "report",
@@ -467,9 +464,7 @@ fn bucket_edges_to_percentiles(buckets: Option<&BTreeMap<String, Value>>) -> Vec
     points
 }
 
-// Imports vegeta's results as JSON lines (`vegeta encode --to json`). See [`super::vegeta`] for
-// the fields.
-
+/// Imports vegeta's results as JSON lines (`vegeta encode --to json`).
 pub const JSON_LINES_IMPORTER: Importer = Importer {
     tool: "vegeta",
     format: "JSON lines",

@@ -243,9 +243,7 @@ fn divide_flow_loads(part: &mut Plan, share: PartIndex) {
     }
 }
 
-// Divides numbers among the parts of a run, so that their sums are exact.
-
-/// One of several parts.
+/// One of several parts. It divides numbers among the parts, so that their sums are exact.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PartIndex {
     /// From 0, and below `count`.

@@ -162,12 +162,10 @@ impl fmt::Display for StageDurationDisplay {
     }
 }
 
-// Validates the stages of a plan file. They have the limits of a load without stages.
-
 const MAX_STAGES: usize = 100;
 
 /// Validates the stages of a plan file. Problems refer to `load.stages` and name the stage's
-/// number.
+/// number. Stages have the limits of a load without stages.
 pub(super) fn validate_stages(
     load: &LoadSection,
     problems: &mut ProblemCollector,

@@ -84,8 +84,6 @@ impl ComparisonOperator {
     }
 }
 
-// Parses a whole threshold. An error has the position of the part that is wrong.
-
 /// An invalid threshold, with the position (in characters) and the reason.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("“{text}”, at character {}: {message}", position + 1)]

@@ -29,9 +29,6 @@ pub use super::path_parts::strip_query;
 pub use super::request_fields::{edit_body_fields, list_unquoted_arguments};
 pub use crate::id_forms::is_literal_id;
 
-// Links operations through a pool, so that they use the keys that one of them gets in its
-// responses.
-
 /// Makes an operation take its key from the response, and the operations on its items use these
 /// keys. If no path begins like its own, these are all other operations that have a key.
 pub fn take_key_from_response(file: &mut ProtocolFile, provider: usize, place: CaptureSpec) {

@@ -247,8 +247,8 @@ pub struct ProtocolResponse<'a> {
     pub headers: &'a [(String, String)],
 }
 
-// Numbers the distinct sets of headers of a protocol, so that transports can cache them.
-
+/// Numbers the distinct sets of headers of a protocol, so that transports can cache them.
+///
 /// Each set is at the position of its [`RequestHeaders::index`]. The empty one is first.
 pub(super) struct HeaderSets(Vec<RequestHeaders>);
 

@@ -433,9 +433,7 @@ impl BodyCondition {
     }
 }
 
-// A response as several rules read it, so that its JSON is parsed at most once.
-
-/// A response body whose JSON is parsed lazily.
+/// A response as several rules read it, so that its JSON is parsed at most once.
 #[derive(Debug)]
 pub struct ResponseBody<'a> {
     bytes: u64,

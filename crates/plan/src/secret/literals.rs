@@ -294,15 +294,14 @@ pub fn redact_path(path: &str) -> String {
     path
 }
 
-// Visits the named values of a request's body or query: JSON, forms, multipart, XML, GraphQL and
-// `name: value` lines. Bodies may have placeholders, so they need not be valid in their format.
-
 /// Receives a field's name, and may change its value.
 pub type FieldEditor<'a> = &'a mut dyn FnMut(&str, &mut String);
 
 /// Maximum depth of documents within the values of others.
 const MAX_NESTING: u32 = 3;
 
+/// Visits the named values of a request's body or query: JSON, forms, multipart, XML, GraphQL and
+/// `name: value` lines. Bodies may have placeholders, so they need not be valid in their format.
 pub(crate) fn edit_body_fields(body: &mut Value, edit: FieldEditor) {
     edit_json("", body, edit);
 }

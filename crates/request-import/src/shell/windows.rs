@@ -5,8 +5,6 @@ use std::iter::Peekable;
 use super::{COMMAND_OUTPUT_NAME, ShellCommand, push_variable_marker, unclosed_quote_message};
 use crate::placeholders::mark_variable;
 
-// Splits a command line into arguments. On Windows, the program does that, and not the shell.
-
 /// Reads the backslashes after a first one. Before a quote, each pair is one backslash, and a
 /// single one makes the quote a part of the text.
 fn read_backslashes(chars: &mut Peekable<impl Iterator<Item = char>>, word: &mut String) {
@@ -24,7 +22,8 @@ fn read_backslashes(chars: &mut Peekable<impl Iterator<Item = char>>, word: &mut
     }
 }
 
-/// Splits a line into arguments as Windows programs do.
+/// Splits a line into arguments as Windows programs do. On Windows, the program does that, and not
+/// the shell.
 fn split_arguments(line: &str) -> Vec<String> {
     let mut args = Vec::new();
     let mut word = None::<String>;

@@ -56,12 +56,6 @@ pub fn find_bimodal_split(
     Some(BimodalLatencySplit { valley, dip, fast_median, slow_median })
 }
 
-// The valley test: does a histogram of latencies have two modes with a valley between them?
-//
-// A valley is an inner bin whose smoothed count is far below that of the lower mode. Each side
-// must have a share of all samples, and the difference must be significant for Poisson counts on
-// the square-root scale. studies/src/bin/latency_group_rates.rs measures the error rates.
-
 /// A valley between two modes.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct HistogramValley {
@@ -90,6 +84,12 @@ struct ValleyBin {
     score: f64,
 }
 
+/// The valley test: does a histogram of latencies have two modes with a valley between them?
+///
+/// A valley is an inner bin whose smoothed count is far below that of the lower mode. Each side
+/// must have a share of all samples, and the difference must be significant for Poisson counts on
+/// the square-root scale. studies/src/bin/latency_group_rates.rs measures the error rates.
+///
 /// The clearest valley of a sample of positive values, or `None` when there is none (or too few
 /// samples). `clock_resolution` is the clock's step in the unit of the sample (0 when it is finer
 /// than the buckets).
@@ -190,10 +190,6 @@ fn best_scoring_valley(
     best
 }
 
-// Counts a sample in bins that have equal widths in the logarithm.
-//
-// Counts are spread evenly over their buckets, so that a clock's ticks don't look like modes.
-
 const MIN_BINS: f64 = 8.0;
 const MAX_BINS: f64 = 400.0;
 
@@ -227,7 +223,8 @@ fn logarithmic_bin_edges(sample: &BucketedSample, clock_resolution: f64) -> Opti
     Some((0..=bins).map(edge).collect())
 }
 
-/// Samples per bin, each bucket (at least a tick wide) spread evenly over its width.
+/// Samples per bin, each bucket (at least a tick wide) spread evenly over its width. Otherwise a
+/// clock's ticks would look like modes.
 fn bin_counts(buckets: &[Bucket], edges: &[f64], clock_resolution: f64) -> Vec<f64> {
     let mut out = vec![0.0; edges.len() - 1];
     for b in buckets {

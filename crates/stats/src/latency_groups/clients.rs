@@ -110,16 +110,14 @@ fn are_well_separated(c: &KMeansClustering, n: usize) -> bool {
         && c.clusters.windows(2).all(|w| w[1].centre - w[0].centre >= libm::log(MIN_GROUP_RATIO))
 }
 
-// Tests whether means differ by more than their sampling noise.
-//
-// Sources: Cochran's Q (Biometrics 10, 1954) and I^2 (Higgins and Thompson, Statistics in Medicine
-// 21, 2002).
-
 const SIGNIFICANCE_LEVEL: f64 = 0.001;
 /// The least fraction of the variation that is not noise, for a large difference.
 const MIN_LARGE_I_SQUARED: f64 = 0.75;
 
 /// A test of whether means differ by more than their sampling noise.
+///
+/// Sources: Cochran's Q (Biometrics 10, 1954) and I^2 (Higgins and Thompson, Statistics in Medicine
+/// 21, 2002).
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct HeterogeneityTestResult {
     /// Cochran's Q.

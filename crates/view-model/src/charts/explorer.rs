@@ -255,9 +255,6 @@ fn log_noise(readings: &[Option<Reading>], stride: usize) -> Option<f64> {
     )
 }
 
-// The values of each side by period. A percentile is shown only if it has enough samples, so it
-// is computed over several periods if one has too few.
-
 /// With fewer windows than this, a lower percentile says more about the course of a tail.
 const MIN_WINDOWS: usize = 5;
 /// A window is chosen so that it has enough samples even this many standard deviations below its
@@ -286,6 +283,9 @@ impl Reading {
     }
 }
 
+/// The values of each side by period. A percentile is shown only if it has enough samples, so it
+/// is computed over several periods if one has too few.
+///
 /// The lists have one entry for each period, or none.
 struct SideSamples {
     histograms: Vec<SparseHistogram>,

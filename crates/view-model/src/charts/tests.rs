@@ -27,9 +27,6 @@ use crate::document::run::run_document;
 use crate::document::{Block, ChartPanel, ChartSync, Document, RunFilters};
 use crate::page::view_state::EnlargedView;
 
-// Draws the charts of generated results at many sizes. No text may overlap another or be cut off,
-// and a plot over time has none inside.
-
 /// From a quarter of the board at 1280 px, and a phone, to the whole board at 1920 px.
 const WIDTHS: [f64; 5] = [266.0, 342.0, 552.0, 1_150.0, 1_550.0];
 const NAMES: [&str; 5] = [
@@ -91,6 +88,7 @@ impl Generator {
     }
 }
 
+/// No text may overlap another or be cut off, and a plot over time has none inside.
 fn find_text_problems(
     chart: &dyn Chart,
     view: &Viewport,

@@ -398,10 +398,10 @@ fn render_interval_plot(
     }
 }
 
-// Renders sentences, so that no line ends between a number and its unit.
-
 const UNITS: [&str; 9] = ["%", "µs", "ms", "s", "min", "h", "kB", "MB", "GB"];
 
+/// Renders sentences, so that no line ends between a number and its unit.
+///
 /// Escaped like [`UntrustedText`]. It keeps ordinary spaces, because readers copy and search it.
 #[derive(Clone, Copy, Debug)]
 struct Prose<'a>(pub &'a str);

@@ -201,9 +201,9 @@ fn counted_errors<'a>(shown: &ShownRun<'a>) -> Vec<&'a ErrorGroup> {
     error_groups_in_selection(&shown.whole.file, &shown.selection)
 }
 
-// The board and the table of a capacity search. Its totals would mix all rates, so both show its
-// steps.
-
+/// The board and the table of a capacity search. Its totals would mix all rates, so both show its
+/// steps.
+///
 /// `None` without a finished step.
 fn capacity_board(
     shown: &ShownRun,

@@ -203,8 +203,6 @@ pub fn list_entries(sorted: &[&LibraryCard], groups: &[RunGroup]) -> Vec<ListEnt
     lists.into_iter().map(entry).collect()
 }
 
-// Normalizes text, so that searching and sorting ignore case and accents.
-
 /// Converts to lower case, and removes the accents of European alphabets.
 pub(super) fn fold_case_and_accents(text: &str) -> String {
     let mut out = String::with_capacity(text.len());

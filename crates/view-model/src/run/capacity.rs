@@ -149,8 +149,6 @@ pub fn capacity_search_progress_message(capacity: &CapacityResult, target_per_s:
     }
 }
 
-// Formats the rates of a capacity search, so that rounding never contradicts its result.
-
 /// A rate such as 12.3 has no exact binary form, and must not lose its last digit to that.
 const BINARY_ERROR: f64 = 1e-9;
 

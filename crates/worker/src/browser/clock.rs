@@ -70,15 +70,15 @@ impl Clock for BrowserClock {
     }
 }
 
-// Long waits that share one timer of the browser. Otherwise each request would set and clear a
-// timer for its timeout.
-
 /// Timers take whole milliseconds, at most `i32::MAX`. Rounds up, because waking early would mean
 /// another sleep.
 fn to_timer_delay_ms(delay: Micros) -> u32 {
     delay.0.div_ceil(1_000).min(i32::MAX as u64) as u32
 }
 
+/// Long waits that share one timer of the browser. Otherwise each request would set and clear a
+/// timer for its timeout.
+///
 /// The pending waits. Clones share them.
 #[derive(Clone, Debug)]
 struct SharedTimer {

@@ -138,10 +138,6 @@ fn websocket_close_error(error: &WebSocketError) -> TransportError {
     })
 }
 
-// Events from the body of a response, read with `fetch`, which can send headers. The body either
-// does not end (a sequence of JSON values, or server-sent events), or it ends when there is
-// something new (a long poll). The JavaScript part is `fetch.js`.
-
 // The kinds of events of fetch.js. Any other kind is a failure.
 const EVENT_OPENED: u8 = 0;
 const EVENT_CHUNK: u8 = 1;
@@ -200,7 +196,9 @@ impl BodyDecoder {
     }
 }
 
-/// A body as a stream of events.
+/// Events from the body of a response, read with `fetch`, which can send headers. The body either
+/// does not end (a sequence of JSON values, or server-sent events), or it ends when there is
+/// something new (a long poll). The JavaScript part is `fetch.js`.
 #[allow(missing_debug_implementations, reason = "the closure has none")]
 pub struct HttpBodyEventStream {
     stream: Option<BodyStream>,

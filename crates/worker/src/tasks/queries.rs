@@ -104,9 +104,9 @@ pub(super) fn handle_query(
     }
 }
 
-// Checks a data file that the user adds to the start screen's form. That is done here, so that the
-// page need not download the parsers.
-
+/// Checks a data file that the user adds to the start screen's form. That is done here, so that the
+/// page need not download the parsers.
+///
 /// Returns the file's entry in a plan, as JSON.
 fn describe_data_file(protocol_json: &str, file: SuppliedFile) -> Result<String, String> {
     let protocol = parse_protocol(CUSTOM_PROTOCOL, protocol_json)
@@ -119,9 +119,9 @@ fn describe_data_file(protocol_json: &str, file: SuppliedFile) -> Result<String,
     Ok(fwit_plan::json::to_compact_string(&inputs.file(&name).map(|file| &file.entry)))
 }
 
-// Applies the text that the user puts into the start screen's box. That is done here, so that the
-// page need not download the parsers.
-
+/// Applies the text that the user puts into the start screen's box. That is done here, so that the
+/// page need not download the parsers.
+///
 /// Returns the new target and what was applied, as JSON, because the crate of the messages does not
 /// depend on the form's types.
 fn apply_text_to_target(

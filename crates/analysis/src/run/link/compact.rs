@@ -18,12 +18,12 @@ use crate::run::select::RunSelection;
 use crate::run::view::OperationKind;
 use crate::run::view::{Measure, RunView};
 
-// Makes the histograms of a run's seconds coarser, so that charts over time, and their filters,
-// fit into a link.
-
 /// Lower buckets are 1 µs wide, so merging them would change a latency by much more.
 const FIRST_MERGED_BUCKET: u16 = 128;
 
+/// Makes the histograms of a run's seconds coarser, so that charts over time, and their filters,
+/// fit into a link.
+///
 /// Reduces the seconds to a [`SeriesResolution`], and returns whether they had a finer one. Merged
 /// seconds never span the end of the warm-up or an end of the selection or of the chart's range, so
 /// that those keep exactly their own requests.
@@ -246,16 +246,14 @@ fn assign_in_proportion(
     Some(())
 }
 
-// Stores JSON by columns: a list of objects becomes one object of lists. Names appear only once,
-// and similar values are next to each other, which compresses to a third of the size.
-//
-// Invariant: `from_columnar` restores the value given to `to_columnar`, except that null fields
-// are omitted and `5.0` becomes `5`. Readers of the file treat both alike.
-
 /// The only key of an object that stands for a list in columnar form.
 const COLUMNAR_MARKER_KEY: &str = "|";
 
-/// Converts every list of objects to columns.
+/// Stores JSON by columns: a list of objects becomes one object of lists. Names appear only once,
+/// and similar values are next to each other, which compresses to a third of the size.
+///
+/// Invariant: `from_columnar` restores the value given to `to_columnar`, except that null fields
+/// are omitted and `5.0` becomes `5`. Readers of the file treat both alike.
 pub(super) fn to_columnar(value: Value) -> Value {
     match value {
         Value::Object(fields) => Value::Object(

@@ -97,12 +97,11 @@ pub(super) const OMISSION_ORDER: [OmittableData; 28] = [
     omit(HOME_LATENCIES, |run, _| remove_homes(run)),
 ];
 
-// Removes one kind of data from a run. Each function returns whether there was any.
-
 fn clear_if_nonempty<T>(list: &mut Vec<T>) -> bool {
     !std::mem::take(list).is_empty()
 }
 
+/// Like the other `remove_` functions, returns whether there was anything to remove.
 fn remove_per_second_breakdown(run: &mut RunFile, options: &LinkOptions) -> bool {
     let shows_response_times = matches!(options.measure, Measure::Response | Measure::Wait);
     let mut any = false;

@@ -417,11 +417,6 @@ impl ConcurrencySums {
     }
 }
 
-// Adds up the seconds of all parts.
-//
-// The data of a second can't be divided. So parts are aligned by whole seconds, with an error of
-// up to half a second.
-
 /// Parts that began within the same tenth of a second are aligned together, µs. The final position
 /// of a second is known only when all parts have been added.
 const START_ALIGNMENT_US: i64 = 100_000;
@@ -444,6 +439,11 @@ struct PerSecondSums {
     slowest: Option<SlowestRequestOfSecond>,
 }
 
+/// Adds up the seconds of all parts.
+///
+/// The data of a second can't be divided. So parts are aligned by whole seconds, with an error of
+/// up to half a second.
+///
 /// The sums so far, by the start of their parts.
 #[derive(Debug, Default)]
 pub(super) struct MergedSeconds(BTreeMap<i64, BTreeMap<u32, PerSecondSums>>);

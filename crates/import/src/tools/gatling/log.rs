@@ -11,17 +11,16 @@ use crate::error::{ImportError, convert_io_error};
 use crate::input::ImportInput;
 use crate::tools::{Importer, RecordLayout};
 
-// Imports Gatling's binary `simulation.log` (version 3.13 and later). Format:
-// <https://github.com/gatling/gatling>, `LogFileDataWriter` and `LogFileReader`. The tests write
-// logs according to that source; none was produced by Gatling.
-//
-// A record starts with its type. Times are milliseconds since the start of the run.
-//
-// - Imported: every request with its start and end, and when users started and ended.
-// - Ignored: groups and their times, which are sums of requests and pauses; assertions; script
-//   errors.
-// - Not in the file: methods and URLs.
-
+/// Imports Gatling's binary `simulation.log` (version 3.13 and later). Format:
+/// <https://github.com/gatling/gatling>, `LogFileDataWriter` and `LogFileReader`. The tests write
+/// logs according to that source; none was produced by Gatling.
+///
+/// A record starts with its type. Times are milliseconds since the start of the run.
+///
+/// - Imported: every request with its start and end, and when users started and ended.
+/// - Ignored: groups and their times, which are sums of requests and pauses; assertions; script
+///   errors.
+/// - Not in the file: methods and URLs.
 pub const BINARY_LOG_IMPORTER: Importer = Importer {
     tool: "Gatling",
     format: "binary simulation.log",
@@ -175,12 +174,6 @@ fn parse_binary_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
     Ok(vec![draft])
 }
 
-// Decodes the values in the records of Gatling's binary log.
-//
-// Numbers are big-endian. A string is its length, its bytes, and 0 for Latin-1 or 1 for UTF-16.
-// Most strings are written once with a number, and later referred to by the negative of that
-// number.
-
 const MAX_STRING_BYTES: u32 = 16 * 1024 * 1024;
 /// Maximum number of nested groups, scenarios or assertions.
 const MAX_LIST_LENGTH: u32 = 100_000;
@@ -203,6 +196,11 @@ impl From<std::io::Error> for RecordError {
     }
 }
 
+/// Decodes the values in the records of Gatling's binary log.
+///
+/// Numbers are big-endian. A string is its length, its bytes, and 0 for Latin-1 or 1 for UTF-16.
+/// Most strings are written once with a number, and later referred to by the negative of that
+/// number.
 struct RecordReader<R> {
     inner: R,
     /// Texts by their numbers.
@@ -292,15 +290,14 @@ impl<R: BufRead> RecordReader<R> {
     }
 }
 
-// Imports the text form of Gatling's `simulation.log` (up to version 3.12). Format:
-// <https://github.com/gatling/gatling>, `LogFileDataWriter`. The fixtures are synthetic, modeled
-// on `gatling.sh -s Simulation`, version 3.9.
-//
-// - Imported: every request, and when users started and ended.
-// - Ignored: groups and their times, which are sums of requests and pauses.
-// - Timestamps: the start and end of each request, in ms since 1970.
-// - Not in the file: methods and URLs.
-
+/// Imports the text form of Gatling's `simulation.log` (up to version 3.12). Format:
+/// <https://github.com/gatling/gatling>, `LogFileDataWriter`. The fixtures are synthetic, modeled
+/// on `gatling.sh -s Simulation`, version 3.9.
+///
+/// - Imported: every request, and when users started and ended.
+/// - Ignored: groups and their times, which are sums of requests and pauses.
+/// - Timestamps: the start and end of each request, in ms since 1970.
+/// - Not in the file: methods and URLs.
 pub const TEXT_LOG_IMPORTER: Importer = Importer {
     tool: "Gatling",
     format: "simulation.log",

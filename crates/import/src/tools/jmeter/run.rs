@@ -359,12 +359,10 @@ impl ThreadTracker {
     }
 }
 
-// Properties of a JMeter file that must be known before its first row is imported. They are
-// inferred from the start of the file.
-
 const SECOND_US: i64 = 1_000_000;
 
-/// What all rows of a JTL file have in common.
+/// Properties of a JMeter file that must be known before its first row is imported. They are
+/// inferred from the start of the file.
 pub(super) struct JtlFileProfile {
     /// Which part of a date comes first, if that is known.
     pub(crate) order: Option<DayMonthOrder>,

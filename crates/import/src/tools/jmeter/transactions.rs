@@ -5,13 +5,6 @@ use std::collections::{HashMap, HashSet};
 use super::FileHeadSample;
 use super::sample::JtlSample;
 
-// Detects sub-samples in a JMeter CSV. Newer versions write the redirect hops and embedded
-// resources of the page `Login` as `Login-0`, `Login-1` …
-//
-// If such rows occur at the start of the file, their timestamps show whether they are sub-samples,
-// or requests whose names happen to end in a number. After that the label alone decides, because a
-// spreadsheet may have sorted the rows. If they first occur later, each row's timestamp decides.
-
 const MAX_LABELS: usize = 10_000;
 
 /// Whether a sample is a sub-sample of another.
@@ -23,7 +16,12 @@ pub(super) enum SubSampleStatus {
     IfWithinParent,
 }
 
-/// The labels seen so far, and how to treat labels with a numeric suffix.
+/// Detects sub-samples in a JMeter CSV. Newer versions write the redirect hops and embedded
+/// resources of the page `Login` as `Login-0`, `Login-1` …
+///
+/// If such rows occur at the start of the file, their timestamps show whether they are sub-samples,
+/// or requests whose names happen to end in a number. After that the label alone decides, because a
+/// spreadsheet may have sorted the rows. If they first occur later, each row's timestamp decides.
 pub(super) struct SubSampleDetector {
     labels: HashSet<String>,
     numbered: SubSampleStatus,
@@ -92,17 +90,15 @@ fn parent_labels(label: &str) -> impl Iterator<Item = &str> {
     .skip(1)
 }
 
-// Detects JMeter's transaction controllers. A controller's row follows the rows of its samples,
-// which may themselves be transactions. With “generate parent sample”, a CSV has only the
-// controller's row.
-//
-// Whether a file contains a controller's samples is determined per label from the start of the
-// file. For labels that first occur later, it is decided row by row in `jmeter.rs`, which also has
-// the tests.
-
 const TRANSACTION_MESSAGE_PREFIX: &str = "Number of samples in transaction";
 
-/// What is known of the transactions of a file.
+/// Detects JMeter's transaction controllers. A controller's row follows the rows of its samples,
+/// which may themselves be transactions. With “generate parent sample”, a CSV has only the
+/// controller's row.
+///
+/// Whether a file contains a controller's samples is determined per label from the start of the
+/// file. For labels that first occur later, it is decided row by row in `jmeter.rs`, which also has
+/// the tests.
 #[derive(Default)]
 pub(super) struct TransactionDetector {
     /// Their labels, if the file lacks the messages that show them.

@@ -11,10 +11,6 @@ use crate::tools::even_share::even_share;
 use crate::tools::timestamps;
 use crate::units::epoch_secs_to_micros;
 
-// Derives the per-second series from the differences between the rows of Locust's history.
-//
-// The tests are with `locust_csv`, which parses the rows.
-
 /// The requests that ended in one second.
 struct SecondCounts {
     start_us: i64,

@@ -298,8 +298,6 @@ fn tail_of_most_operations(compared: &Compared, tail: Statistic) -> Statistic {
         .unwrap_or(tail)
 }
 
-// Rates how bad the change of an operation is, so that the worst can be listed first.
-
 /// Such a rise in the share of errors comes first also without a verdict, as for a new endpoint.
 const MIN_RISE_OF_ERRORS: f64 = 0.02;
 
