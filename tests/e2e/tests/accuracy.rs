@@ -28,7 +28,7 @@ use fwit_e2e::{Browser, PageServer};
 use fwit_run_file::format::RunFile;
 use serde_json::{Value, json};
 
-use crate::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};
+use crate::support::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};
 
 /// Warm-up and measured window of a single run, seconds.
 const WARMUP_S: f64 = 1.0;

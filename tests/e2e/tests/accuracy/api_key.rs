@@ -11,7 +11,7 @@ use fwit_quantities::sample::RequestOutcome;
 use serde_json::{Value, json};
 
 use super::open_page;
-use crate::runs::{RUN_TIMEOUT, start_run_with_options, wait_for_run};
+use crate::support::runs::{RUN_TIMEOUT, start_run_with_options, wait_for_run};
 
 const API_KEY: &str = "planted-key-7f3a";
 

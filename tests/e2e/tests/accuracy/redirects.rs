@@ -9,7 +9,7 @@ use fwit_quantities::sample::RequestOutcome;
 use serde_json::{Value, json};
 
 use super::{ROUND_MEASURED, ROUND_WARMUP, RUN_TIMEOUT, open_page};
-use crate::runs::{merge_plan_changes, start_run, wait_for_run};
+use crate::support::runs::{merge_plan_changes, start_run, wait_for_run};
 
 fn server_with_latency_ms(ms: u64) -> MockServer {
     MockServer::start(MockServerOptions::with_latency(LatencyProfile::Fixed(

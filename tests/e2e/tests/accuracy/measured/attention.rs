@@ -10,7 +10,7 @@ use fwit_e2e::{Browser, PageServer, reference_loop};
 use serde_json::json;
 
 use super::super::{await_recorded_run, open_page, read_only_plan, start_run};
-use crate::runs::RUN_TIMEOUT;
+use crate::support::runs::RUN_TIMEOUT;
 
 /// How long the tab is hidden. Browsers throttle the timers of a hidden page at once, and more
 /// after five minutes. `cargo xtask prove` covers that case with `FWIT_HIDDEN_S=330`.

@@ -21,7 +21,7 @@ use serde_json::json;
 
 use crate::accuracy::redirects::non_sticky_write_plan;
 use crate::accuracy::{extra_addresses, open_page};
-use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
+use crate::support::runs::{RUN_TIMEOUT, start_run, wait_for_run};
 
 const THINK_MS: f64 = 50.0;
 /// The buckets of histograms are this wide.
@@ -124,7 +124,9 @@ impl Case {
         if let Some(gateway) = &gateway {
             browser.open(&gateway.page_url).unwrap();
             browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
-            nodes.clone_from(crate::gateway::read_nodes_from_form(browser).as_array().unwrap());
+            nodes.clone_from(
+                crate::connect_nodes::gateway::read_nodes_from_form(browser).as_array().unwrap(),
+            );
         } else {
             open_page(browser, page);
             for (node, server) in

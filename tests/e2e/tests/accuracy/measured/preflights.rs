@@ -9,7 +9,7 @@ use fwit_e2e::{Browser, PageServer};
 use serde_json::{Value, json};
 
 use super::super::open_page;
-use crate::runs::{merge_plan_changes, start_run_with_options, wait_for_run};
+use crate::support::runs::{merge_plan_changes, start_run_with_options, wait_for_run};
 
 const RESPONSE_TIME: Duration = Duration::from_millis(20);
 const WARMUP_S: f64 = 1.0;

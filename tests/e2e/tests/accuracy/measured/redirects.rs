@@ -11,7 +11,7 @@ use super::super::{
     ROUND_MEASURED, ROUND_WARMUP, RunWithServerRecords, assert_client_overhead_comparable, mean,
     open_page, percentile, standard_error,
 };
-use crate::runs::{start_run_with_options, wait_for_run};
+use crate::support::runs::{start_run_with_options, wait_for_run};
 
 /// Checks that the parts add up to the response time, in total and in each row.
 fn assert_latency_parts_add_up(view: &RunView) {

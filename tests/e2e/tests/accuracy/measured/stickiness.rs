@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::accuracy::redirects::{RedirectingMockCluster, non_sticky_write_plan};
 use crate::accuracy::{extra_addresses, open_page};
-use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
+use crate::support::runs::{RUN_TIMEOUT, start_run, wait_for_run};
 
 const MAX_RATIO_ERROR: f64 = 0.25;
 
@@ -69,7 +69,9 @@ fn compare_with_native_run(follower_ms: u64, cases: &[(Route, u32)]) {
         if let Some(gateway) = &gateway {
             browser.open(&gateway.page_url).unwrap();
             browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
-            nodes.clone_from(crate::gateway::read_nodes_from_form(&browser).as_array().unwrap());
+            nodes.clone_from(
+                crate::connect_nodes::gateway::read_nodes_from_form(&browser).as_array().unwrap(),
+            );
         } else {
             open_page(&browser, &page);
         }

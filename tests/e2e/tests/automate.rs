@@ -1,0 +1,5 @@
+//! A script or a CI job runs a plan in browsers.
+
+mod cli_run;
+mod drive;
+mod gate;

@@ -1,0 +1,9 @@
+//! A user sends a load, watches it, and may be interrupted.
+
+mod cluster_picture;
+mod engine;
+pub mod load;
+mod recovery;
+mod soak;
+mod streams;
+mod vitals;

@@ -1,0 +1,5 @@
+//! Helpers that the journeys share.
+
+pub mod clicks;
+pub mod plain_server;
+pub mod runs;
