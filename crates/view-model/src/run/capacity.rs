@@ -35,23 +35,14 @@ pub(super) fn capacity_reason(capacity: &CapacityResult) -> String {
     let failed = capacity
         .lowest_failed_per_s()
         .filter(|_| capacity.found != CapacityFinding::Missed)
-        .map(|rate| describe_failed_step(capacity, rate));
+        .map(|rate| format!("Lowest failed step: {}/s.", format_failed_rate(rate)));
     let estimate = capacity.interval_per_s.map(|interval| {
         let [low, high] = interval.map(format_rate);
-        format!("The estimate is {}/s ({low} to {high}).", format_sustained_rate(capacity.per_s))
+        let limit = format_sustained_rate(capacity.per_s);
+        format!("Estimated limit: {limit}/s (95 % CI {low} to {high}).")
     });
-    let sentences = [failed, estimate, describe_bottleneck(capacity)];
+    let sentences = [estimate.or(failed), describe_bottleneck(capacity)];
     Vec::from_iter(sentences.into_iter().flatten()).join(" ")
-}
-
-/// Near the limit, steps pass or fail by chance, so the lowest failure is no sharp edge.
-fn describe_failed_step(capacity: &CapacityResult, per_s: f64) -> String {
-    let higher =
-        capacity.steps.iter().filter(|step| step.rate_per_s > per_s && capacity.has_passed(step));
-    let passed = higher.map(|step| step.rate_per_s).reduce(f64::max);
-    let contrast =
-        passed.map(|rate| format!(", although one at {}/s passed", format_failed_rate(rate)));
-    format!("A step at {}/s failed{}.", format_failed_rate(per_s), contrast.unwrap_or_default())
 }
 
 /// What limits the capacity, and how to find out more. `None` if it is unknown.
@@ -64,7 +55,7 @@ fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
             false => format!("A request takes {median} there (median)."),
         });
     }
-    let above = match &capacity.bottleneck {
+    let bottleneck = match &capacity.bottleneck {
         None if capacity.found == CapacityFinding::AtLeast => {
             let max_rate = format_rate(capacity.at_most_per_s);
             return Some(if capacity.per_s < capacity.at_most_per_s {
@@ -76,24 +67,22 @@ fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
         None => return None,
         Some(Bottleneck::Client) => {
             return Some(
-                "Above that, the load generator was too slow: it can't send more, or other \
-                 programs kept this computer busy. `fwit capacity` sends more than a page."
+                "Bottleneck: the load generator. It can't send more, or other programs \
+                 kept this computer busy. `fwit capacity` sends more than a page."
                     .into(),
             );
         }
         Some(Bottleneck::Errors(outcome)) => {
-            format!("requests fail first: {}", outcome.label())
+            format!("errors ({})", outcome.label())
         }
         Some(Bottleneck::Node { name, leads: true }) => {
-            format!("requests to {name}, the leader, take too long first")
+            format!("{name}, the leader")
         }
-        Some(Bottleneck::Node { name, leads: false }) => {
-            format!("requests to {name} take too long first")
-        }
-        Some(Bottleneck::Operation(op)) => format!("“{op}” takes too long first"),
-        Some(Bottleneck::Cluster) => "requests to all nodes take too long".into(),
+        Some(Bottleneck::Node { name, leads: false }) => name.clone(),
+        Some(Bottleneck::Operation(op)) => format!("the operation “{op}”"),
+        Some(Bottleneck::Cluster) => "the latency of all nodes".into(),
     };
-    Some(format!("Above that, {above}."))
+    Some(format!("Bottleneck: {bottleneck}."))
 }
 
 /// The step that the headline names, or else the one with the lowest rate.
@@ -211,19 +200,18 @@ mod tests {
             capacity_headline(&capacity),
             "The cluster sustains 1800 requests/s with cluster.p99 < 200ms."
         );
-        assert!(capacity_reason(&capacity).starts_with("The estimate is 1840/s (1790 to 1881)."));
-        let cause_of = |capacity: &CapacityResult| describe_bottleneck(capacity).unwrap();
         assert_eq!(
-            cause_of(&capacity),
-            "Above that, requests to n1, the leader, take too long first."
+            capacity_reason(&capacity),
+            "Estimated limit: 1840/s (95 % CI 1790 to 1881). Bottleneck: n1, the leader."
         );
+        let cause_of = |capacity: &CapacityResult| describe_bottleneck(capacity).unwrap();
         capacity.bottleneck = Some(Bottleneck::Errors(RequestOutcome::RateLimited));
-        assert_eq!(cause_of(&capacity), "Above that, requests fail first: rate limited.");
+        assert_eq!(cause_of(&capacity), "Bottleneck: errors (rate limited).");
         capacity.found = CapacityFinding::AtLeast;
         capacity.interval_per_s = None;
         capacity.bottleneck = Some(Bottleneck::Client);
         assert!(capacity_headline(&capacity).contains("at least 1800 requests/s"));
-        assert!(cause_of(&capacity).starts_with("Above that, the load generator was too slow"));
+        assert!(cause_of(&capacity).starts_with("Bottleneck: the load generator."));
         capacity.found = CapacityFinding::Missed;
         capacity.per_s = 2.5;
         capacity.steps =
@@ -255,7 +243,8 @@ mod tests {
             ..CapacityResult::default()
         };
         assert!(capacity_headline(&capacity).starts_with("The cluster sustains 233 requests/s"));
-        assert!(capacity_reason(&capacity).starts_with("A step at 418/s failed."));
+        let without_estimate = CapacityResult { interval_per_s: None, ..capacity.clone() };
+        assert_eq!(capacity_reason(&without_estimate), "Lowest failed step: 418/s.");
         let chart = latency_by_rate_chart(&capacity).unwrap().unwrap();
         let is_failed = Vec::from_iter(chart.data_table().rows(0, 9).map(|row| row[2] != "–"));
         assert_eq!(is_failed, [false, false, true, false, true]);
