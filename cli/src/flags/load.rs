@@ -159,8 +159,8 @@ pub struct TargetFlags {
     /// Send exactly this many requests, without a warm-up. With --duration, whichever ends first
     #[arg(short = 'n', long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub requests: Option<u32>,
-    /// Requests per second in total: 500, 60/m. They are sent whether or not earlier ones have a
-    /// response
+    /// Requests per second in total, or passes of a flow: 500, 60/m. They start whether or not
+    /// earlier ones have ended
     #[arg(long, value_name = "PER_SECOND")]
     pub rate: Option<String>,
     /// Change the load evenly to this level within this time: 30s:100 for clients, 30s:500/s for a
