@@ -12,7 +12,7 @@ use futures_util::stream::FuturesUnordered;
 use fwit_engine::environment::TransportError;
 use fwit_quantities::sample::HttpVersion;
 use rustls::pki_types::ServerName;
-use rustls::{CertificateError, ClientConfig};
+use rustls::{AlertDescription, CertificateError, ClientConfig};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
@@ -176,6 +176,15 @@ fn describe_handshake_error(error: &io::Error, has_no_name: bool) -> String {
         Some(rustls::Error::InvalidMessage(_)) => {
             "it does not respond with TLS. If it has none, use http://".into()
         }
+        Some(rustls::Error::AlertReceived(AlertDescription::HandshakeFailure)) => format!(
+            "{error}. fwit needs TLS 1.2 or 1.3, and a certificate with RSA, P-256, P-384 or Ed25519, \
+             but not P-521. The server may also require --client-cert{}",
+            if has_no_name {
+                ", or its name in the URL, with --resolve NAME:PORT:ADDRESS"
+            } else {
+                ""
+            }
+        ),
         Some(rustls::Error::AlertReceived(_)) if has_no_name => format!(
             "{error}. If the server needs its name, write that in the URL, and add --resolve NAME:PORT:ADDRESS"
         ),
@@ -258,6 +267,16 @@ mod tests {
     use tokio::net::TcpSocket;
 
     use super::*;
+
+    #[test]
+    fn a_failed_handshake_names_the_supported_keys() {
+        let alert = rustls::Error::AlertReceived(AlertDescription::HandshakeFailure);
+        for has_no_name in [false, true] {
+            let message = describe_handshake_error(&io::Error::other(alert.clone()), has_no_name);
+            assert!(message.contains("not P-521"), "{message}");
+            assert_eq!(message.contains("--resolve"), has_no_name);
+        }
+    }
 
     #[tokio::test]
     async fn falls_back_quickly_from_unresponsive_address() {
