@@ -3,5 +3,6 @@
 pub mod dist;
 pub mod newcomer;
 mod smoke;
+mod static_hosts;
 mod webkit;
 mod workers;

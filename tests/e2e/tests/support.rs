@@ -3,3 +3,5 @@
 pub mod clicks;
 pub mod plain_server;
 pub mod runs;
+#[cfg(unix)]
+pub mod server_process;

@@ -1,37 +1,19 @@
 //! Tests the nginx and Caddy configurations of docs/reference/browser-access.md in front of etcd.
 #![cfg(unix)]
 
-use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use fwit_e2e::EtcdCluster;
 use fwit_e2e::cluster::find_free_port_range;
-use xtask::optional_tools;
+
+use crate::support::server_process::{ServerProcess, code_block, wait_until_listening};
 
 const PROXIES_DOC: &str = include_str!("../../../../docs/reference/browser-access.md");
 const PROXY_TIMEOUT: Duration = Duration::from_secs(30);
 
-struct ProxyProcess(Child);
-
-impl Drop for ProxyProcess {
-    fn drop(&mut self) {
-        // Use SIGTERM instead of SIGKILL, so that nginx also ends its worker. The process may have
-        // ended by itself.
-        if let Ok(pid) = i32::try_from(self.0.id()) {
-            let _ = nix::sys::signal::kill(
-                nix::unistd::Pid::from_raw(pid),
-                nix::sys::signal::Signal::SIGTERM,
-            );
-        }
-        let _ = self.0.wait();
-    }
-}
-
 /// A configuration from docs/reference/browser-access.md, changed to use ports that are free here.
 fn proxy_config_from_docs(kind: &str, etcd: &EtcdCluster, first_port: u16) -> String {
-    let text = PROXIES_DOC.split(&format!("```{kind}\n")).nth(1).expect("it is on the page");
-    let mut text = text.split("```").next().unwrap().to_string();
+    let mut text = code_block(PROXIES_DOC, kind).to_owned();
     let nodes = etcd.plan_nodes_json();
     for (i, (proxy_port, etcd_port)) in
         [(8101, 2379), (8102, 22379), (8103, 32379)].into_iter().enumerate()
@@ -47,12 +29,6 @@ fn proxy_config_from_docs(kind: &str, etcd: &EtcdCluster, first_port: u16) -> St
     text
 }
 
-fn start_proxy(command: &mut Command) -> ProxyProcess {
-    ProxyProcess(
-        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap(),
-    )
-}
-
 /// Waits until each port accepts connections, then checks the responses to requests like those of a
 /// browser.
 fn assert_cors_and_timing_headers(first_port: u16) {
@@ -60,11 +36,7 @@ fn assert_cors_and_timing_headers(first_port: u16) {
         reqwest::blocking::Client::builder().no_proxy().timeout(PROXY_TIMEOUT).build().unwrap();
     for port in first_port..first_port + 3 {
         let url = format!("http://127.0.0.1:{port}/v3/kv/range");
-        let deadline = Instant::now() + PROXY_TIMEOUT;
-        while std::net::TcpStream::connect(("127.0.0.1", port)).is_err() {
-            assert!(Instant::now() < deadline, "nothing listens at {port}");
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        wait_until_listening(port);
         let preflight = client
             .request(reqwest::Method::OPTIONS, &url)
             .header("Origin", "http://page.example")
@@ -93,46 +65,18 @@ fn assert_cors_and_timing_headers(first_port: u16) {
 
 #[test]
 fn nginx_config_adds_cors_and_timing_headers() {
-    let Some(nginx) =
-        optional_tools::find_program_or_skip("nginx", "apt-get install nginx").unwrap()
-    else {
-        return;
-    };
     let Some(etcd) = EtcdCluster::start().unwrap() else { return };
-    let folder = tempfile::tempdir().unwrap();
     let first = find_free_port_range(3).unwrap();
-    let file =
-        write_file(folder.path(), "nginx.conf", &proxy_config_from_docs("nginx", &etcd, first));
-    let _running =
-        start_proxy(Command::new(nginx).arg("-p").arg(folder.path()).arg("-c").arg(file).args([
-            "-e",
-            "stderr",
-            "-g",
-            "daemon off; pid nginx.pid;",
-        ]));
+    let config = proxy_config_from_docs("nginx", &etcd, first);
+    let Some(_proxy) = ServerProcess::nginx(&config) else { return };
     assert_cors_and_timing_headers(first);
 }
 
 #[test]
 fn caddy_config_adds_cors_and_timing_headers() {
-    let Some(caddy) =
-        optional_tools::find_program_or_skip("caddy", "apt-get install caddy").unwrap()
-    else {
-        return;
-    };
     let Some(etcd) = EtcdCluster::start().unwrap() else { return };
-    let folder = tempfile::tempdir().unwrap();
     let first = find_free_port_range(3).unwrap();
-    let file =
-        write_file(folder.path(), "Caddyfile", &proxy_config_from_docs("caddy", &etcd, first));
-    let _running = start_proxy(
-        Command::new(caddy).args(["run", "--adapter", "caddyfile", "--config"]).arg(file),
-    );
+    let config = proxy_config_from_docs("caddy", &etcd, first);
+    let Some(_proxy) = ServerProcess::caddy(&config) else { return };
     assert_cors_and_timing_headers(first);
-}
-
-fn write_file(folder: &Path, name: &str, text: &str) -> std::path::PathBuf {
-    let path = folder.join(name);
-    std::fs::write(&path, text).unwrap();
-    path
 }
