@@ -5,6 +5,9 @@ metadata:
   name: fwit-results
 spec:
   accessModes: [ReadWriteMany]
+  # Name a class with shared storage, such as NFS, EFS or Filestore. The default class is often a
+  # disk for one node, with which the claim stays pending.
+  storageClassName: shared-storage
   resources:
     requests:
       storage: 10Gi
@@ -24,7 +27,8 @@ spec:
     spec:
       restartPolicy: Never
       securityContext:
-        # Lets the user of fwit's image write to the volume.
+        # The group of fwit's image. Most drivers ignore this for a shared volume, whose folder must
+        # then be writable for user 65532.
         fsGroup: 65532
       # Time for the cleanup if the Job is deleted.
       terminationGracePeriodSeconds: 120
@@ -68,13 +72,12 @@ spec:
           persistentVolumeClaim:
             claimName: fwit-results
 ---
-# `kubectl cp` needs a running pod with tar.
+# `kubectl cp` needs a running pod with tar. Kubernetes restarts this one when its command ends.
 apiVersion: v1
 kind: Pod
 metadata:
   name: fwit-results
 spec:
-  restartPolicy: Never
   containers:
     - name: files
       image: busybox

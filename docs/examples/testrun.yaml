@@ -5,6 +5,9 @@ metadata:
   name: fwit-results
 spec:
   accessModes: [ReadWriteMany]
+  # Name a class with shared storage, such as NFS, EFS or Filestore. The default class is often a
+  # disk for one node, with which the claim stays pending.
+  storageClassName: shared-storage
   resources:
     requests:
       storage: 10Gi
