@@ -1,9 +1,7 @@
 //! Checks that every dependency comes from crates.io with a checksum, and has a licence that allows
 //! fwit to be distributed.
 //!
-//! Known vulnerabilities are not checked here, because their database (RustSec) is not available
-//! from a package registry. Use `cargo install cargo-audit && cargo audit` where github.com can be
-//! reached.
+//! `.github/workflows/audit.yml` checks them for known vulnerabilities, which needs the network.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
