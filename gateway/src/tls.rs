@@ -26,6 +26,10 @@ pub fn build_client_config(
     insecure: bool,
     certificate: Arc<ClientCertificate>,
 ) -> anyhow::Result<ClientConfig> {
+    #[expect(
+        deprecated,
+        reason = "ring lacks post-quantum key exchange, but aws-lc is a long C build"
+    )]
     let provider = Arc::new(ring::default_provider());
     let builder = ClientConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()
