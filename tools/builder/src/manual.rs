@@ -1,7 +1,7 @@
 //! Converts the manual to HTML next to the page, because browsers cannot jump to a heading in a
 //! Markdown file.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
@@ -15,19 +15,23 @@ const MANUAL_DIR: &str = "docs";
 /// The pages of both become siblings, so that a page keeps its address when it moves between them.
 const SOURCE_DIRS: [&str; 2] = ["docs", "docs/reference"];
 /// The other pages that the manual links to.
-const EXTRA_PAGES: [(&str, &str); 8] = [
+const EXTRA_PAGES: [(&str, &str); 9] = [
     ("CHANGELOG.md", "changelog.html"),
     ("CONTRIBUTING.md", "contributing.html"),
     ("cluster/README.md", "cluster.html"),
+    ("crates/README.md", "crates.html"),
     ("docs/dev/architecture.md", "architecture.html"),
     ("docs/dev/decisions.md", "decisions.html"),
     ("docs/dev/evidence.md", "evidence.html"),
     ("docs/dev/statistics.md", "derivations.html"),
     ("gateway/README.md", "gateway.html"),
 ];
+/// The address of a page whose subject is now part of another page, and where it leads.
+const MERGED_PAGES: [(&str, &str); 1] =
+    [("edit-and-rerun.html", "results.html#edit-a-test-and-run-it-again")];
 const MANUAL_CSS: &str = include_str!("../files/manual.css");
 
-/// Returns the manual's pages, images and stylesheet, by their path in the built page.
+/// Returns the manual's pages, attachments and stylesheet, by their path in the built page.
 pub fn render_manual(root: &Path) -> Result<FileMap> {
     let sources = list_pages(root)?;
     let read = |path: &Path| {
@@ -42,10 +46,16 @@ pub fn render_manual(root: &Path) -> Result<FileMap> {
         let mut page = MarkdownPage::new(path, &sources);
         let html = page.render_html(&text);
         files.insert(name.clone(), html.into_bytes());
-        for picture in page.into_images() {
-            let name = picture.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            files.insert(name, read(&picture)?);
+        for (name, source) in page.into_attachments() {
+            files.insert(name, read(&source)?);
         }
+    }
+    for (name, target) in MERGED_PAGES {
+        let html = format!(
+            "<!DOCTYPE html><meta http-equiv=\"refresh\" content=\"0; url={target}\" />\
+             <title>fwit</title><a href=\"{target}\">Continue</a>\n"
+        );
+        files.insert(name.into(), html.into_bytes());
     }
     Ok(files.into_iter().map(|(name, bytes)| (format!("{MANUAL_DIR}/{name}"), bytes)).collect())
 }
@@ -76,18 +86,25 @@ struct MarkdownPage<'a> {
     path: &'a Path,
     /// Source path and name of each page.
     pages: &'a BTreeMap<PathBuf, String>,
-    /// The pictures that the page shows.
-    images: BTreeSet<PathBuf>,
+    /// The pictures that the page shows and the example files that it links to, by their names.
+    attachments: BTreeMap<String, PathBuf>,
 }
 
 impl<'a> MarkdownPage<'a> {
     fn new(path: &'a Path, pages: &'a BTreeMap<PathBuf, String>) -> Self {
-        Self { path, pages, images: BTreeSet::new() }
+        Self { path, pages, attachments: BTreeMap::new() }
     }
 
-    /// The pictures that [`Self::render_html`] has found, relative to the repository's root.
-    fn into_images(self) -> BTreeSet<PathBuf> {
-        self.images
+    /// The files that [`Self::render_html`] has found, relative to the repository's root.
+    fn into_attachments(self) -> BTreeMap<String, PathBuf> {
+        self.attachments
+    }
+
+    /// Returns the file's URL.
+    fn attach(&mut self, path: PathBuf) -> String {
+        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        self.attachments.insert(name.clone(), path);
+        name
     }
 
     fn render_html(&mut self, text: &str) -> String {
@@ -108,10 +125,7 @@ impl<'a> MarkdownPage<'a> {
                 (!dropped_links.pop().unwrap_or_default()).then_some(Event::End(TagEnd::Link))
             }
             Event::Start(Tag::Image { link_type, dest_url, title, id }) => {
-                let path = self.resolve_relative_path(&dest_url);
-                let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-                self.images.insert(path);
-                let dest_url = CowStr::from(name);
+                let dest_url = CowStr::from(self.attach(self.resolve_relative_path(&dest_url)));
                 Some(Event::Start(Tag::Image { link_type, dest_url, title, id }))
             }
             other => Some(other),
@@ -141,13 +155,17 @@ impl<'a> MarkdownPage<'a> {
     }
 
     /// Returns the URL for a link's target, or `None` if the manual has no such page.
-    fn resolve_link(&self, target: &str) -> Option<String> {
+    fn resolve_link(&mut self, target: &str) -> Option<String> {
         let is_web = ["https://", "http://"].iter().any(|start| target.starts_with(start));
         if is_web || target.starts_with('#') {
             return Some(target.to_owned());
         }
         let (path, heading) = target.split_once('#').unwrap_or((target, ""));
-        let page = self.pages.get(&self.resolve_relative_path(path))?;
+        let path = self.resolve_relative_path(path);
+        if path.starts_with(MANUAL_DIR) && path.extension().is_some_and(|it| it != "md") {
+            return Some(self.attach(path));
+        }
+        let page = self.pages.get(&path)?;
         Some(if heading.is_empty() { page.clone() } else { format!("{page}#{heading}") })
     }
 
@@ -245,14 +263,14 @@ mod tests {
         let pages =
             BTreeMap::from(pages.map(|(path, name)| (PathBuf::from(path), name.to_owned())));
         let mut page = MarkdownPage::new(Path::new("docs/a.md"), &pages);
-        (page.render_html(text), page.images.into_iter().collect())
+        (page.render_html(text), page.attachments.into_values().collect())
     }
 
     #[test]
     fn rewrites_links_and_assigns_github_heading_ids() {
         let (text, pictures) = render_test_page(
             "# What `fwit` does: it, works\n\n[b](README.md) [c](../gateway/README.md#keys) [d](#x) \
-             [e](https://e.example) [f](dev/f.md)\n\n## Twice\n\n## Twice\n\n![p](pictures/p.png)\n",
+             [e](https://e.example) [f](dev/f.md) [g](examples/g.yaml)\n\n## Twice\n\n## Twice\n\n![p](pictures/p.png)\n",
         );
         for expected in [
             "<title>What fwit does: it, works – fwit</title>",
@@ -260,14 +278,14 @@ mod tests {
             "<a href=\"index.html\">b</a>",
             "<a href=\"gateway.html#keys\">c</a>",
             "<a href=\"#x\">d</a>",
-            "<a href=\"https://e.example\">e</a> f",
+            "<a href=\"https://e.example\">e</a> f <a href=\"g.yaml\">g</a>",
             "<h2 id=\"twice\">",
             "<h2 id=\"twice-1\">",
             "<img src=\"p.png\" alt=\"p\" />",
         ] {
             assert!(text.contains(expected), "{expected} is not in {text}");
         }
-        assert_eq!(pictures, [Path::new("docs/pictures/p.png")]);
+        assert_eq!(pictures, ["docs/examples/g.yaml", "docs/pictures/p.png"].map(Path::new));
     }
 
     #[test]
