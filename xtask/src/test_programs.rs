@@ -52,6 +52,7 @@ pub fn install_test_programs_in_ci() -> Result<()> {
         ("webdis", "webdis"),
         ("nginx", "nginx-light"),
         ("caddy", "caddy"),
+        ("prometheus", "prometheus"),
         ("curl", "curl"),
         ("jq", "jq"),
         ("npm", "npm"),

@@ -41,7 +41,8 @@ mod own_api;
 mod own_outputs;
 mod parts;
 mod pem;
-
+#[cfg(unix)]
+mod recipes;
 #[cfg(unix)]
 mod secrets;
 mod server_log;

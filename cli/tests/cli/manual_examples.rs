@@ -25,7 +25,7 @@ const LOCAL_CLUSTER_PORT: u16 = 7101;
 const FWIT_FUNCTION: &str = include_str!("manual_examples/fwit.sh");
 
 /// Shorter loads, thresholds that any machine meets, and one etcd member in place of several.
-const REPLACEMENTS: [(&str, &str); 11] = [
+const REPLACEMENTS: [(&str, &str); 13] = [
     (" --key-env ETCD_KEY", " --key-env ETCD_KEY -c 2 -z 2s"),
     (" --ca ca.crt", " --ca ca.crt -c 2 -z 2s"),
     (" -n 10000", " -n 100"),
@@ -33,6 +33,11 @@ const REPLACEMENTS: [(&str, &str); 11] = [
     ("clients=2,8,32,128", "clients=2,8"),
     ("--repeat 3 -o etcd", "-o etcd"),
     ("--stage 1m:500/s --stage 2m:500/s", "--stage 1s:500/s --stage 1s:500/s"),
+    (
+        "--stage 30s:20/s --stage 1m:20/s --stage 10s:400/s --stage 10s:20/s --stage 2m:20/s",
+        "--stage 1s:20/s --stage 1s:100/s --stage 1s:20/s",
+    ),
+    ("--limit 'p95 < 200ms' --at-most 5000", "--limit 'p95 < 9s' --at-most 100"),
     ("1s..3s", "10ms..30ms"),
     ("p95 < 50ms", "p95 < 9s"),
     ("p95 < 300ms", "p95 < 9s"),
@@ -40,7 +45,7 @@ const REPLACEMENTS: [(&str, &str); 11] = [
 ];
 
 /// A server that is stopped when this is dropped.
-struct Server(Child);
+pub struct Server(pub Child);
 
 impl Drop for Server {
     fn drop(&mut self) {
@@ -190,7 +195,7 @@ fn run_examples(target: Target) {
 }
 
 /// Only CI requires the program.
-fn is_installed(program: &str) -> bool {
+pub fn is_installed(program: &str) -> bool {
     if Command::new(program).arg("--version").output().is_ok() {
         return true;
     }

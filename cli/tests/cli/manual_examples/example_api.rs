@@ -87,6 +87,13 @@ fn respond(request: &ApiRequest, new_id: u64) -> Option<(u16, Value)> {
             (200, json!({ "state": "done", "url": path.replace("exports", "files") }))
         }
         ("GET", path) if path.starts_with("/files/") => (200, path.into()),
+        ("POST", "/graphql") => (
+            200,
+            match request.json()["variables"]["id"].as_u64() {
+                Some(id) => json!({ "data": { "product": { "id": id, "name": "Lamp" } } }),
+                None => json!({ "errors": [{ "message": "The ID must be a number" }] }),
+            },
+        ),
         ("GET", "/report") => {
             std::thread::sleep(SLOW_RESPONSE_TIME);
             return None;
