@@ -26,7 +26,7 @@ fn start_shop(folder: &TempDir, failing: u32) -> RestApi {
     });
     let url = api.serve();
     let (_, example) =
-        include_str!("../../../docs/flows.md").split_once(" example=shop\n").unwrap();
+        include_str!("../../../docs/reference/long-form.md").split_once(" example=shop\n").unwrap();
     let plan = example.split_once("```").unwrap().0.replace("https://api.example", &url);
     let (_, short) = include_str!("../../../docs/flows.md").split_once(" example=short\n").unwrap();
     let short = short.split_once("```").unwrap().0.replace("https://api.example", &url);

@@ -1,4 +1,4 @@
-//! Runs the examples of docs/your-api.md over HTTP, against a small server.
+//! Runs the examples of docs/your-api.md and docs/reference/long-form.md against a small server.
 
 use std::fs;
 use std::process::Output;
@@ -13,9 +13,17 @@ use crate::fwit_command;
 
 /// The manual's code block with this name, for the server at `url`.
 fn example(name: &str, url: &str) -> String {
-    let page = include_str!("../../../docs/your-api.md");
+    let page = concat!(
+        include_str!("../../../docs/your-api.md"),
+        include_str!("../../../docs/reference/long-form.md")
+    );
     let (_, rest) = page.split_once(&format!(" example={name}\n")).unwrap();
     rest.split_once("```").unwrap().0.replace("https://api.example", url)
+}
+
+fn example_plan(name: &str, url: &str) -> Value {
+    let json = fwit_plan::plan::source::to_plain_json(example(name, url).as_bytes()).unwrap();
+    serde_json::from_slice(&json).unwrap()
 }
 
 /// Runs a plan for a few seconds, with `key` in the variable LOGIN. The result is in run.json.
@@ -82,7 +90,7 @@ fn ab_asks_for_credentials_before_it_starts_a_build() {
 fn vectors_are_sent_between_setup_and_teardown() {
     let folder = TempDir::new().unwrap();
     let api = RestApi::default();
-    let plan = serde_json::from_str(&example("vectors", &api.serve())).unwrap();
+    let plan = example_plan("vectors", &api.serve());
     let output = run(&folder, plan, "", &[]);
     assert!(output.status.success(), "{output:?}");
     let server = api.state();
@@ -107,8 +115,8 @@ fn rows_and_files_fill_queries_headers_and_uploads() {
         "\u{feff}token;word\r\nfirst-token;a&b\r\nother-token;c d\r\n",
     )
     .unwrap();
-    let mut plan: Value = serde_json::from_str(&example("files", &api.serve())).unwrap();
-    plan["mix"]["upload"] = json!(9);
+    let mut plan = example_plan("files", &api.serve());
+    plan["flows"]["upload"]["weight"] = json!(9);
 
     let output = run(&folder, plan.clone(), "", &["--data", "users=users.csv"]);
     assert!(String::from_utf8_lossy(&output.stderr).contains("--data scan=FILE"), "{output:?}");

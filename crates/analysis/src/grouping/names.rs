@@ -1,4 +1,9 @@
 //! Finds the meaningful parts of the names of runs, files and folders.
+//!
+//! A name such as `old-c8` or `oak64users` splits at separators, dots, digits and `key=value`, if
+//! its parts vary independently; `2s` stays whole. Timestamps and CI job numbers (`main/88123`) are
+//! ignored, unless a timestamp names a folder with several runs. Numbers that count from 0 or 1
+//! mark repeats (`before-1`, `run=R2`), but `v1`, `pg-15` and `workers-2` are names.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,8 @@
 //! Recognizes a response that asks for a login. Web applications send it with status 200.
+//!
+//! The login form is a page with a password field that the plan reads before its first login or
+//! directly before a later one, or that is at the login's own path. A request that sends a password
+//! and gets its own form again was refused.
 
 use std::cell::{Cell, RefCell};
 

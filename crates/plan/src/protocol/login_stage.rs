@@ -1,5 +1,17 @@
 //! Finds the login and the logout among requests that are sent in order. Only outside of the
 //! session between them may a request end on the login page.
+//!
+//! A request is a certain login if it posts one password to a path such as `/login` or `/session`.
+//! Until the logout, a password that is sent elsewhere only confirms a change or creates something.
+//! Without such a session, and if no certain login follows, the presumed login is the last request
+//! that sends the sender's first password: in `POST /users`, `POST /check`, it is the second.
+//!
+//! These cases are ambiguous, and need an `expect` in the plan:
+//!
+//! - Of two different logins, one is at a path such as `/check`. It is taken for a sign-up or a
+//!   confirmation.
+//! - A login at such a path is followed by a confirmation with the same password. The login is
+//!   taken for a sign-up, so the requests between the two may lead to the form.
 
 use super::file::{OperationSpec, ProtocolFile, StepSpec};
 use super::login_requests::{find_password_logins, is_certain_login, only_password};
