@@ -57,8 +57,15 @@ pub fn start_server() -> (String, TempDir) {
 
     let mut roots = RootCertStore::empty();
     roots.add(root.der().clone()).unwrap();
-    let verifier = WebPkiClientVerifier::builder(roots.into()).build().unwrap();
-    let config = ServerConfig::builder().with_client_cert_verifier(verifier);
+    #[expect(deprecated, reason = "fwit uses ring")]
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let verifier = WebPkiClientVerifier::builder_with_provider(roots.into(), provider.clone())
+        .build()
+        .unwrap();
+    let config = ServerConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_client_cert_verifier(verifier);
     let certificate = params.signed_by(&key, &root_issuer).unwrap().der().clone();
     let config = Arc::new(
         config

@@ -26,6 +26,7 @@ use fwit_native_transport::transport::NativeTransport;
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{EventStreamKind, EventSubscription, ProtocolRequest};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::crypto::ring;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::{ClientConfig, DigitallySignedStruct, ServerConfig, SignatureScheme};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -333,11 +334,9 @@ impl ServerCertVerifier for AcceptAnyCertificate {
         Ok(HandshakeSignatureValid::assertion())
     }
 
+    #[expect(deprecated, reason = "fwit uses ring")]
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        ClientConfig::builder()
-            .crypto_provider()
-            .signature_verification_algorithms
-            .supported_schemes()
+        ring::default_provider().signature_verification_algorithms.supported_schemes()
     }
 }
 
@@ -375,7 +374,11 @@ async fn listen_with_tls() -> (
 ) {
     let certified = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     let key = PrivateKeyDer::Pkcs8(certified.signing_key.serialize_der().into());
-    let mut server = ServerConfig::builder()
+    #[expect(deprecated, reason = "fwit uses ring")]
+    let provider = Arc::new(ring::default_provider());
+    let mut server = ServerConfig::builder_with_provider(provider.clone())
+        .with_safe_default_protocol_versions()
+        .unwrap()
         .with_no_client_auth()
         .with_single_cert(vec![certified.cert.der().clone()], key)
         .unwrap();
@@ -383,7 +386,9 @@ async fn listen_with_tls() -> (
     let acceptor = tokio_rustls::TlsAcceptor::from(Arc::new(server));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let node = format!("https://localhost:{}", listener.local_addr().unwrap().port());
-    let mut tls = ClientConfig::builder()
+    let mut tls = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .unwrap()
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(AcceptAnyCertificate))
         .with_no_client_auth();

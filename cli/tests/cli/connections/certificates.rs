@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use tokio_rustls::TlsAcceptor;
-use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
 use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
+use tokio_rustls::rustls::{ServerConfig, crypto};
 
 use crate::pem::encode_pem;
 
@@ -53,12 +53,15 @@ impl Certificate {
     }
 
     pub fn acceptor(&self, offers_http2: bool) -> TlsAcceptor {
-        let provider = ServerConfig::builder().crypto_provider().clone();
+        #[expect(deprecated, reason = "fwit uses ring")]
+        let provider = Arc::new(crypto::ring::default_provider());
         let key = provider
             .key_provider
             .load_private_key(PrivatePkcs8KeyDer::from(self.key.clone()).into());
         let certified = CertifiedKey::new(vec![self.der.clone().into()], key.unwrap());
-        let mut config = ServerConfig::builder()
+        let mut config = ServerConfig::builder_with_provider(provider)
+            .with_safe_default_protocol_versions()
+            .unwrap()
             .with_no_client_auth()
             .with_cert_resolver(Arc::new(SingleCertAndKey::from(certified)));
         config.alpn_protocols = offers_http2
