@@ -121,6 +121,7 @@ impl From<Http1Error> for SendFailure {
         SendFailure {
             error: TransportError::Network(error.to_string()),
             was_sent,
+            has_responded: matches!(error, Http1Error::Response(it) if it.follows_status_line()),
             processing: if was_sent { Processing::Possible } else { Processing::Postponed },
         }
     }

@@ -102,6 +102,7 @@ impl Http2Connection {
         let (response, mut stream) = started.map_err(|error| SendFailure {
             error: http2_transport_error(&error),
             was_sent: false,
+            has_responded: false,
             processing: Processing::Postponed,
         })?;
         if !body.is_empty() {
@@ -112,6 +113,7 @@ impl Http2Connection {
         let response = response.await.map_err(|error| SendFailure {
             error: http2_transport_error(&error),
             was_sent: true,
+            has_responded: false,
             processing: self.classify_failure(&error, is_first),
         })?;
         let headers = Vec::from_iter(response.headers().iter().map(|(name, value)| {

@@ -280,6 +280,9 @@ impl ThreadHttpClient {
     /// Adds the likely cause to the error of a request that got no response.
     fn explain_failure(&self, origin: &OriginEndpoint, failure: SendFailure) -> TransportError {
         let error = failure.error;
+        if failure.has_responded {
+            return error;
+        }
         if let Some(proxy) = origin.address.forwarding_proxy() {
             let error = proxy.error(&format!("did not respond: {}", error.message().unmasked()));
             // The proxy may have passed it on, and closed the connection because the node did.

@@ -71,6 +71,8 @@ pub(crate) struct SendFailure {
     pub error: TransportError,
     /// False if none of it was written.
     pub was_sent: bool,
+    /// The server has sent a valid status line, so it speaks the request's protocol.
+    pub has_responded: bool,
     pub processing: Processing,
 }
 
@@ -88,6 +90,11 @@ pub(crate) enum Processing {
 
 impl SendFailure {
     pub(crate) fn invalid_request(error: TransportError) -> SendFailure {
-        SendFailure { error, was_sent: false, processing: Processing::Impossible }
+        SendFailure {
+            error,
+            was_sent: false,
+            has_responded: false,
+            processing: Processing::Impossible,
+        }
     }
 }

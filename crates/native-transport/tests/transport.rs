@@ -341,6 +341,15 @@ impl ServerCertVerifier for AcceptAnyCertificate {
 }
 
 #[tokio::test]
+async fn a_head_that_is_too_large_gets_no_advice_on_the_protocol() {
+    let large = || async { ([("x-large", "a".repeat(400_000))], "") };
+    let node = start_test_server(Router::new().route("/", get(large))).await;
+    let transport = single_node_transport(&node, 0);
+    let reply = LocalSet::new().run_until(send_get(&transport, &node, "/", false)).await;
+    assert_eq!(expect_error_message(reply), "the response has more than 320 KiB of headers");
+}
+
+#[tokio::test]
 async fn a_websocket_opens_at_a_node_that_prefers_http_2() {
     let (listener, acceptor, node, transport) = listen_with_tls().await;
 

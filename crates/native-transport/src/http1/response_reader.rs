@@ -32,6 +32,12 @@ pub(crate) enum ResponseError {
     Encoding,
 }
 
+impl ResponseError {
+    pub fn follows_status_line(self) -> bool {
+        !matches!(self, Self::Closed | Self::CutOff | Self::Syntax(_))
+    }
+}
+
 /// What a request's method means for the body of its response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RequestKind {
