@@ -200,6 +200,15 @@ fn the_short_form_runs_natively_and_leads_with_the_failing_step() {
 }
 
 #[test]
+fn a_capacity_search_of_a_flow_lists_its_rates_instead_of_totals() {
+    let folder = TempDir::new().unwrap();
+    let _api = start_shop(&folder, u32::MAX);
+    let search = "capacity short.yaml --limit 'p95 < 9s' --at-most 40 --time 20 --no-save";
+    let text = run_line(folder.path(), search).text;
+    assert!(text.contains("late or failed") && !text.contains("Steps of main"), "{text}");
+}
+
+#[test]
 fn a_comparison_of_flows_leads_with_their_passes() {
     let folder = TempDir::new().unwrap();
     for (failing, name) in [(u32::MAX, "before"), (4, "after")] {

@@ -46,8 +46,11 @@ pub(super) fn compared_step_heading(
     heading
 }
 
-/// Empty if the run has no flows.
+/// Empty if the run has no flows, or is a capacity search, whose totals mix all rates.
 pub(super) fn flow_blocks(run: &RunView) -> Vec<Block> {
+    if run.file.capacity.as_ref().is_some_and(|search| !search.steps.is_empty()) {
+        return Vec::new();
+    }
     let flows = run.file.flows.iter().zip(&run.flows).zip(&run.flow_steps);
     let mut blocks = Vec::from_iter(
         flows.map(|((flow, passes), steps)| flow_table(run, flow, passes, steps).into_block()),

@@ -155,7 +155,8 @@ fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
     let mut table = search.map_or_else(|| operations_table(shown), steps_table);
     table.rows.retain(|row| row.first().is_none_or(|cell| cell.row != RowKind::Child));
     table.max_brief_rows = Some(MAX_ROWS);
-    let mut blocks = Vec::from_iter((!has_only_flows(run)).then(|| table.into_block()));
+    let has_table = search.is_some() || !has_only_flows(run);
+    let mut blocks = Vec::from_iter(has_table.then(|| table.into_block()));
     blocks.splice(0..0, stages::stage_blocks(run));
     blocks.extend(flow_blocks(run));
     blocks.extend(part_blocks(run));
