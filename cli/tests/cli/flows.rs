@@ -192,11 +192,12 @@ fn the_readme_has_the_plan_of_the_guide() {
 fn the_short_form_runs_natively_and_leads_with_the_failing_step() {
     let folder = TempDir::new().unwrap();
     let _api = start_shop(&folder, 4);
-    let run = run_line(folder.path(), "run short.yaml -c 1 -n 120 -o a.json.gz");
+    let run = run_line(folder.path(), "run short.yaml -c 1 -n 120 --threads 1 -o a.json.gz");
     assert!(fs::read(folder.path().join("a.json.gz")).unwrap().starts_with(&[0x1f, 0x8b]));
     assert!(run_line(folder.path(), "show a.json.gz").text.contains("All 10 got HTTP 402"));
     let expected = "of the passes failed at POST /orders/{order}/pay. All 10 got HTTP 402, and no other step failed.";
-    assert!(run.code == 0 && run.text.contains(expected) && run.text.contains("native"), "{run:?}");
+    assert!(run.code == 0 && run.text.contains(expected), "{run:?}");
+    assert!(run.text.contains("native client · 1 thread ·"), "{run:?}");
 }
 
 #[test]

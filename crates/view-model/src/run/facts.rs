@@ -69,8 +69,8 @@ pub(crate) fn run_setup_facts(run: &RunView) -> Vec<Fact> {
     }
     if run.is_native() {
         facts.push(Fact::other("native client"));
-        let threads = run.file.environment.get("threads").filter(|count| *count != "1");
-        facts.extend(threads.map(|count| Fact::other(format!("{count} threads"))));
+        let threads = run.file.environment.get("threads").and_then(|count| count.parse().ok());
+        facts.extend(threads.map(|count| Fact::other(format_count_with_noun(count, "thread"))));
         for ConnectionSetting { label, .. } in CONNECTION_SETTINGS {
             if let Some(value) = run.file.environment.get(label) {
                 facts.push(Fact::other(format!("{label}: {value}")));
