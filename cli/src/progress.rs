@@ -152,6 +152,7 @@ impl StatusLine {
             figures.extend(us.map(|us| format!("{name} {}", Micros(us))));
         }
         let mut count = match errors {
+            0 if self.total_errors > 0 => "no new errors".into(),
             0 => "no errors".into(),
             _ => number_format::format_count_with_noun(errors, "error"),
         };
