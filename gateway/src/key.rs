@@ -28,7 +28,7 @@ impl GatewayApiKey {
     pub fn new(name: HeaderName, value: &str, text: &str) -> anyhow::Result<Self> {
         anyhow::ensure!(!text.trim().is_empty(), "is empty");
         anyhow::ensure!(text.trim() == text, "has leading or trailing white space: remove it");
-        let mut value = HeaderValue::from_str(value).ok().context(
+        let mut value = HeaderValue::from_bytes(value.as_bytes()).ok().context(
             "contains a character that is not allowed in a header, such as a line break",
         )?;
         value.set_sensitive(true);

@@ -319,7 +319,7 @@ fn own_host_name(request_host: Option<&HeaderValue>, local_ip: IpAddr) -> &str {
 fn authorization_from_query(uri: &Uri) -> Option<HeaderValue> {
     let mut pairs = url::form_urlencoded::parse(uri.query()?.as_bytes());
     let (_, key) = pairs.find(|(name, _)| name == "key")?;
-    let mut value = HeaderValue::try_from(format!("Bearer {key}")).ok()?;
+    let mut value = HeaderValue::try_from(format!("Bearer {key}").into_bytes()).ok()?;
     value.set_sensitive(true);
     Some(value)
 }

@@ -201,7 +201,7 @@ impl EventStreamReader {
     /// Those of the request that subscribes.
     fn build_headers(&self, origin: &OriginEndpoint) -> Result<HeaderMap, TransportError> {
         let mut headers = Rc::unwrap_or_clone(origin.request_headers(&self.stream.headers, true)?);
-        if let Ok(last) = HeaderValue::from_str(&self.stream.last_event_id)
+        if let Ok(last) = HeaderValue::from_bytes(self.stream.last_event_id.as_bytes())
             && !last.is_empty()
         {
             headers.insert("last-event-id", last);

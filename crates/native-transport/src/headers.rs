@@ -129,7 +129,9 @@ pub(crate) fn build_request_headers(
         });
         let value =
             fixed_cookies.map_or_else(|| value.clone(), |(_, fixed)| format!("{fixed}; {value}"));
-        headers.insert(name, HeaderValue::try_from(value).map_err(|_| invalid_header())?);
+        // From bytes, because curl and browsers also send characters beyond ASCII.
+        let value = HeaderValue::try_from(value.into_bytes()).map_err(|_| invalid_header())?;
+        headers.insert(name, value);
     }
     Ok(headers)
 }
