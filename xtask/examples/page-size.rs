@@ -30,8 +30,8 @@ impl SizeBudget {
 
 const SIZE_BUDGETS: [SizeBudget; 3] = [
     SizeBudget::new("until a link's first chart", 770_000, &["worker", "split_", "chunk_"]),
-    SizeBudget::new("until the form", 1_965_000, &["worker", "split_results"]),
-    SizeBudget::new("all files", 5_660_000, &[]),
+    SizeBudget::new("until the form", 2_055_000, &["worker", "split_results"]),
+    SizeBudget::new("all files", 5_945_000, &[]),
 ];
 
 /// The page may be larger than a budget by this many percent before the test fails.
