@@ -80,6 +80,10 @@ enum Outcome {
 
 fn sorted<'a>(headers: impl Iterator<Item = (&'a str, &'a [u8])>) -> Vec<(String, Vec<u8>)> {
     let mut headers = Vec::from_iter(headers.map(|(name, it)| (name.to_lowercase(), it.to_vec())));
+    // hyper hides a length that a transfer coding overrides. fwit shows captures what was sent.
+    if headers.iter().any(|(name, _)| name == "transfer-encoding") {
+        headers.retain(|(name, _)| name != "content-length");
+    }
     headers.sort_by(|(a, _), (b, _)| a.cmp(b));
     headers
 }
