@@ -67,7 +67,9 @@ fn workspace_root() -> PathBuf {
 fn crates_import_only_allowed_dependencies() {
     let folders: BTreeSet<String> = fs::read_dir(workspace_root().join("crates"))
         .unwrap()
-        .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+        .map(Result::unwrap)
+        .filter(|entry| entry.path().is_dir())
+        .map(|entry| entry.file_name().into_string().unwrap())
         .collect();
     let listed = ALLOWED_DEPENDENCIES.iter().map(|(name, _)| (*name).to_string()).collect();
     assert_eq!(folders, listed, "each crate has a line in ALLOWED_DEPENDENCIES");
