@@ -137,9 +137,9 @@ impl VariantComparisons {
                 judgements.insert((baseline, candidate), judgement);
             }
         }
-        Ok(Standings::new(&variants, &variants, |pair| {
-            judgements[&(pair.baseline, pair.candidate)].clone()
-        }))
+        let judged = |pair: Sides<usize>| &judgements[&(pair.baseline, pair.candidate)];
+        let has_more_failures = |pair| judged(pair).work.has_rise();
+        Ok(Standings::new(&variants, &variants, |pair| judged(pair).clone(), has_more_failures))
     }
 
     /// Without medians across groups of clients.

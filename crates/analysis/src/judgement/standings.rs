@@ -40,16 +40,19 @@ pub struct Standings {
 
 impl Standings {
     /// Each of `variants` is judged against each of `rivals`, which must have the best variant of
-    /// every metric. Ties keep the order of `variants`.
+    /// every metric. Ties keep the order of `variants`. `has_more_failures` says whether the work
+    /// of that judgement has a rise.
     pub fn new(
         variants: &[usize],
         rivals: &[usize],
         judge: impl Fn(Sides<usize>) -> Judgement,
+        has_more_failures: impl Fn(Sides<usize>) -> bool,
     ) -> Standings {
         let mut advantages = Vec::new();
         for &over in variants {
             for &variant in rivals.iter().filter(|rival| **rival != over) {
-                let cost = find_cost(Sides::new(variant, over), &judge);
+                let rival_fails_more = || has_more_failures(Sides::new(over, variant));
+                let cost = find_cost(judge(Sides::new(variant, over)), rival_fails_more);
                 advantages.extend(cost.map(|cost| Advantage { variant, over, cost: cost.into() }));
             }
         }
@@ -108,10 +111,9 @@ impl Standings {
 
 /// The main finding by which the candidate is behind the baseline.
 fn find_cost(
-    variants: Sides<usize>,
-    judge: impl Fn(Sides<usize>) -> Judgement,
+    judgement: Judgement,
+    baseline_fails_more: impl FnOnce() -> bool,
 ) -> Option<JudgedMetric> {
-    let judgement = judge(variants);
     if judgement.work.has_rise() {
         return judgement.responses.into_iter().next();
     }
@@ -122,6 +124,5 @@ fn find_cost(
         return Some(outage.clone());
     }
     let cost = Conclusion::new(&[&judgement]).cost()?;
-    let reversed = judge(Sides::new(variants.candidate, variants.baseline));
-    (!reversed.work.has_rise()).then(|| cost.clone())
+    (!baseline_fails_more()).then(|| cost.clone())
 }

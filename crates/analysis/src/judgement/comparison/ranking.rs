@@ -35,10 +35,13 @@ impl Comparison<'_> {
         let of_clients = by_home.as_ref().map(|table| PairJudge::new(table, runs));
         let rank = |row: usize| {
             let members = &self.grouping.rows[row].runs;
-            let judge_pair = |groups: Sides<usize>| {
+            let builder_for = |groups: Sides<usize>| {
                 let Sides { baseline, candidate } =
                     groups.map(|group| members[group].iter().map(|run| &profiles[*run]));
-                let builder = EvidenceBuilder::new(baseline, candidate, measure);
+                EvidenceBuilder::new(baseline, candidate, measure)
+            };
+            let judge_pair = |groups: Sides<usize>| {
+                let builder = builder_for(groups);
                 let of_all = of_all.judge(&builder, row, groups);
                 let Some(of_clients) = &of_clients else { return of_all };
                 let of_groups = &of_clients.judge(&builder, row, groups);
@@ -54,6 +57,7 @@ impl Comparison<'_> {
                 &contenders,
                 &self.best_of_each_metric(by_home.as_ref(), row, &contenders),
                 judge_pair,
+                |groups| builder_for(groups).work().has_rise(),
             )
         };
         (0..self.cells.len()).map(rank).collect()

@@ -1,11 +1,13 @@
 //! The evidence of runs: of their repeats, or else of the noise within single runs.
 
+use std::cell::OnceCell;
+
 use fwit_quantities::sides::Sides;
 use fwit_stats::repeats::{PooledVariance, RatioTest, geometric_mean};
 
 use super::{ComparisonCell, exact_values};
 use crate::judgement::{Basis, Estimate, Metric, Statistic, ValueLimit};
-use crate::run::client_groups::ClientGroup;
+use crate::run::client_groups::{ClientGroup, Median};
 use crate::run::compare::RunComparison;
 use crate::run::view::RunView;
 
@@ -17,6 +19,8 @@ pub(super) struct Estimator<'a> {
     variances: Vec<PooledVariance>,
     /// Has the intervals from the noise within runs, if each run is compared with the first.
     single_runs: Option<&'a RunComparison>,
+    /// By metric and run. A ranking compares each run with many others.
+    client_medians: Vec<Vec<OnceCell<Option<Median>>>>,
 }
 
 impl<'a> Estimator<'a> {
@@ -32,6 +36,7 @@ impl<'a> Estimator<'a> {
             metrics,
             variances: (0..metrics.len()).map(variance).collect(),
             single_runs,
+            client_medians: vec![vec![OnceCell::new(); runs.len()]; metrics.len()],
         }
     }
 
@@ -65,7 +70,7 @@ impl<'a> Estimator<'a> {
         let needs_samples = metric.is_tail() || test.is_none();
         let has_enough_samples = match &metric.clients {
             Some(clients) if needs_samples && !metric.is_tail() => {
-                self.are_medians_apart(clients, metric, groups)
+                self.are_medians_apart(clients, index, groups)
             }
             _ => {
                 before.has_enough_samples && after.has_enough_samples
@@ -105,17 +110,16 @@ impl<'a> Estimator<'a> {
     fn are_medians_apart(
         &self,
         clients: &ClientGroup,
-        metric: &Metric,
+        metric_index: usize,
         groups: Sides<&[usize]>,
     ) -> bool {
-        let medians = groups.map(|runs| {
-            Vec::from_iter(runs.iter().filter_map(|run| {
-                self.runs[*run]
-                    .client_groups
-                    .sample_of(clients, metric.scope.requests())
-                    .median_among(2)
-            }))
-        });
+        let requests = self.metrics[metric_index].scope.requests();
+        let median_of = |run: &usize| {
+            *self.client_medians[metric_index][*run].get_or_init(|| {
+                self.runs[*run].client_groups.sample_of(clients, requests).median_among(2)
+            })
+        };
+        let medians = groups.map(|runs| Vec::from_iter(runs.iter().filter_map(median_of)));
         let Sides { baseline, candidate } = &medians;
         !baseline.is_empty()
             && !candidate.is_empty()
