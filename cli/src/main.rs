@@ -194,8 +194,7 @@ mod tests {
 
     use crate::flags::command_definition;
 
-    // Checks the generated tables of the manual. `UPDATE_GOLDEN=1` writes them.
-
+    /// Checks the generated tables of the manual. `UPDATE_GOLDEN=1` writes them.
     fn assert_docs_table_current(page: &str, table: &str) {
         const GENERATED_MARKER: &str = "<!-- generated -->\n";
         let path = format!("{}/../docs/reference/{page}", env!("CARGO_MANIFEST_DIR"));

@@ -298,8 +298,6 @@ impl ClusterNode {
         response.error_for_status().ok()?.text().await.ok()?.parse().ok()
     }
 
-    // Triggers snapshots, so that a restart has little to replay.
-
     /// Returns when consensus has stopped.
     async fn run_snapshot_loop(&self) {
         let mut ticker = tokio::time::interval(CHECK_INTERVAL);

@@ -76,8 +76,6 @@ impl RunStore {
         self.closed.get()
     }
 
-    // Stores finished runs. Each id has the text of the run file, and a small summary card for lists.
-
     /// Returns the text of a run's file; `None` when there is no such run.
     pub async fn load_run_text(&self, id: &str) -> Result<Option<String>, RunStoreError> {
         let transaction = self.database.transaction(&[RUNS_STORE], TransactionMode::ReadOnly)?;
@@ -216,8 +214,6 @@ impl RunStore {
         }
         wait_for_commit(transaction).await
     }
-
-    // Stores the checkpoints of runs in progress. Each has a head and numbered parts.
 
     /// Checkpoints a run in progress: replaces its head and adds one part.
     pub async fn save_checkpoint(

@@ -586,8 +586,6 @@ impl Recorder {
         }
     }
 
-    // Counts and mean latency of each node's requests in each second. They need little memory.
-
     /// Counts a successful request whose first hop was to this node.
     fn record_node_success(&mut self, at: Micros, node: u16, cluster_latency: Micros) {
         if let Some(second) = self.node_second_stats_mut(at, node) {

@@ -307,9 +307,8 @@ impl Target {
         }
     }
 
-    // Remembers for which addresses a protocol was chosen, so that no other address gets its writes.
-
     /// Chooses an item of the protocol menu for the addresses in `text`, which must be applied next.
+    /// No other address gets that protocol's writes.
     pub fn choose_protocol(&mut self, name: &str, text: &str) {
         match name {
             CUSTOM_PROTOCOL => self.suspend_choice(),

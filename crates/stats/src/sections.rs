@@ -266,8 +266,6 @@ mod tests {
     use crate::random::RandomStream;
     use crate::reference_values::assert_close;
 
-    // Tests of `sections`. `tests/sections.rs` tests how often intervals include the true value.
-
     #[test]
     fn section_lengths_differ_by_at_most_one_second() {
         for n in [60, 61, 119, 600] {

@@ -590,8 +590,6 @@ impl PageActions {
         Route::Compare(ComparedRuns::from(ids))
     }
 
-    // Keeps the results of the run in progress, so that an interruption does not lose them.
-
     /// Saves a checkpoint of the run or experiment in progress.
     fn save_checkpoint(self, checkpoint: &ProgressCheckpoint) {
         match checkpoint {

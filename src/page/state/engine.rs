@@ -505,8 +505,6 @@ impl EngineClient {
         });
     }
 
-    // Ends a run. The run is reported first, and marked as over only once its result is saved.
-
     fn finish_run(self, outcome: RunOutcome) {
         self.stop_watchdog();
         let on_end = self.inner.try_update_value(|inner| {

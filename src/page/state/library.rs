@@ -370,8 +370,6 @@ impl RunLibrary {
         }
     }
 
-    // Saves items in the store. Those that can't be stored stay in memory until the page closes.
-
     /// Saves an item. If that fails, the item stays in memory until the page closes. An item with
     /// the same id is replaced, but the user's edits of it are preserved.
     pub async fn save_item(self, item: LibraryItem) -> Result<(), RunStoreError> {

@@ -395,8 +395,6 @@ impl PlanFormState {
         prefs::set_preference(TEST_KEY, Some(&self.test.with_untracked(json::to_compact_string)));
     }
 
-    // The start screen's box: its text, and how the form follows it. A worker reads the text.
-
     /// Tracks whether the list of requests is the test, so that the box has only its address.
     pub fn has_list(self) -> bool {
         self.target.choice.read().is_list_of(&self.draft.read())

@@ -192,8 +192,6 @@ impl Dimension {
         matches!(self.kind, DimensionKind::Folder | DimensionKind::Name)
     }
 
-    // Adds a dimension to the known ones. Dimensions that always change together become one.
-
     /// `other` has the same levels. The member with the best names leads.
     fn couple_with(&mut self, mut other: Dimension) {
         if self.members().any(|member| other.is_alias_of(member)) {

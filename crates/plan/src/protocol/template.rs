@@ -293,8 +293,6 @@ impl TextTemplate {
         Ok(())
     }
 
-    // Fills the placeholders of a template. This runs for every request.
-
     /// Substitutes the placeholders. Without any, nothing is copied.
     pub fn render(&self, values: &TemplateValues) -> Cow<'_, str> {
         if let Some(text) = self.as_literal() {
