@@ -38,6 +38,7 @@ fn measure_preflights(max_age: Option<u32>, seconds: u32, changes: Value) -> Pre
             "nodes": [{ "name": "n1", "url": server.url("127.0.0.1") }] },
         "load": { "entities": 12, "think_ms": 60, "think_jitter_ms": 20, "warmup_s": WARMUP_S,
             "duration_s": seconds },
+        "cleanup": false,
     });
     merge_plan_changes(&mut plan, changes);
     start_run_with_options(&browser, &plan, &json!({ "apiKey": "planted-key" }));
