@@ -13,8 +13,9 @@ use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::run::client_groups::{ClientGroups, Requests, Spread};
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::flows::build_step_row;
+use fwit_analysis::run::intervals::MIN_SECONDS_FOR_INTERVAL;
 use fwit_analysis::run::intervals::regression::{self, BaselineRule, RunWithView};
-use fwit_analysis::run::intervals::{MIN_SECONDS_FOR_INTERVAL, settings_hash};
+use fwit_analysis::run::settings::RunSettings;
 use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::protocol::OperationKind;
@@ -165,7 +166,8 @@ impl BaselineRules {
 /// Thresholds do not change the load.
 fn has_other_plan(baseline: &LoadedRun, run: &LoadedRun) -> bool {
     let load_hash = |run: &LoadedRun| {
-        settings_hash(&PlanFile { thresholds: Vec::new(), ..run.view.file.plan.clone() })
+        let plan = PlanFile { thresholds: Vec::new(), ..run.view.file.plan.clone() };
+        RunSettings::from_plan(&plan).hash()
     };
     load_hash(baseline) != load_hash(run)
 }

@@ -8,7 +8,6 @@ use anyhow::{Result, anyhow};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_analysis::judgement::comparison::Comparison;
-use fwit_analysis::run::intervals::have_same_settings;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_analysis::sweep::sweep_membership;
 use fwit_analysis::sweep::{SweepProgress, SweepRun, in_typed_order, plan_sweep};
@@ -251,7 +250,7 @@ impl Sweep<'_> {
 fn compare_runs(runs: &[LoadedRun]) -> Option<(Document, Grouping)> {
     let first = runs.first()?;
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
-    let is_one_group = runs.iter().all(|run| have_same_settings(&run.file.plan, &first.file.plan));
+    let is_one_group = runs.iter().all(|run| run.view.settings().is_same_as(first.view.settings()));
     let by = if is_one_group { NO_DIMENSION } else { "" }.into();
     let mut grouping =
         Grouping::new(&views, &[], &GroupingChoice { by, ..GroupingChoice::default() });

@@ -10,8 +10,8 @@ use std::time::{Duration, Instant};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use fwit_analysis::experiment::read_and_analyze_experiment;
-use fwit_analysis::run::intervals::have_same_settings;
 use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
+use fwit_analysis::run::settings::RunSettings;
 use fwit_analysis::run::view::Percentile;
 use fwit_export::{ExportFormat, pack_file_for_report, render_html_report};
 use fwit_plan::plan::{decode_plan_link, encode_plan_link, validate_plan};
@@ -477,7 +477,8 @@ fn a_saved_run_is_repeated_only_with_its_secrets_and_then_has_the_same_settings(
     );
     let [first, second] = ["first.json", "second.json"]
         .map(|name| fwit_run_file::read_run_file(&fs::read(folder.path().join(name)).unwrap()));
-    assert!(have_same_settings(&first.unwrap().plan, &second.unwrap().plan));
+    let [first, second] = [first, second].map(|run| RunSettings::from_plan(&run.unwrap().plan));
+    assert!(first.is_same_as(&second));
 }
 
 #[test]
@@ -521,5 +522,5 @@ fn a_run_of_an_earlier_release_is_masked_when_it_is_exported() {
     let exported = crate::run_line(folder.path(), "convert old.json").text;
     assert!(old != new && exported.contains("api_key=left-out") && !exported.contains(LITERAL));
     let [old, new] = [old, new].map(|text| fwit_run_file::read_run_file(text.as_bytes()).unwrap());
-    assert!(have_same_settings(&old.plan, &new.plan));
+    assert!(RunSettings::from_plan(&old.plan).is_same_as(&RunSettings::from_plan(&new.plan)));
 }

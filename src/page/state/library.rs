@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::{LocalBoxFuture, Shared};
-use fwit_analysis::run::intervals::{ComparisonIntervals, have_same_settings, settings_hash};
+use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::view::Measure;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::labels::UserLabels;
@@ -550,13 +550,13 @@ impl RunLibrary {
     ) -> Option<Arc<OpenedRun>> {
         let first = &runs.first()?.view;
         self.ensure_cards_loaded().await;
-        let key = settings_hash(&first.file.plan);
+        let key = first.settings().hash();
         let others: Vec<&str> = runs.iter().map(|r| r.view.file.id.as_str()).collect();
         let id = self.cards.with_untracked(|cards| {
             nearest_run_with_settings_hash(cards.as_deref()?, key, &others, &first.file.started_at)
         })?;
         let run = self.open_run(&id).await.ok()?;
-        have_same_settings(&first.file.plan, &run.view.file.plan).then_some(run)
+        first.settings().is_same_as(run.view.settings()).then_some(run)
     }
 
     /// Reloads the cards. A card written by an older fwit is rebuilt from its run.

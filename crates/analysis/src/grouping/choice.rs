@@ -18,7 +18,6 @@ use super::names::{
 use super::origin::{start_day, start_time_us};
 use super::pattern::{PathMatch, PathPattern, candidate_patterns};
 use crate::judgement::series::order_as_series;
-use crate::run::intervals::settings_hash;
 use crate::run::view::RunView;
 
 /// Both lists have one entry per given run.
@@ -183,7 +182,7 @@ impl GivenRuns<'_> {
         let runs = grouping.select(self.runs);
         let Some(order) = order_as_series(row.runs.concat(), &runs) else { return false };
         let day_of = |run: usize| start_day(runs[run]);
-        let plan_of = |run: usize| settings_hash(&runs[run].file.plan);
+        let plan_of = |run: usize| runs[run].settings().hash();
         row.runs.len() > 1
             && row.runs.iter().any(|group| group.len() > 1)
             && order.windows(2).all(|pair| day_of(pair[0]) != day_of(pair[1]))

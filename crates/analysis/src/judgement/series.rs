@@ -16,7 +16,6 @@ use super::profile::RunProfile;
 use super::statistic::{Scope, Statistic};
 use super::work::ResponseCounts;
 use crate::grouping::Grouping;
-use crate::run::intervals::settings_hash;
 use crate::run::view::{Measure, RunView};
 
 pub use fwit_stats::steps::MIN_SERIES_LENGTH;
@@ -267,7 +266,7 @@ pub(crate) fn order_as_series(mut order: Vec<usize>, runs: &[&RunView]) -> Optio
     let setups = Vec::from_iter(order.iter().map(|run| RunSetup {
         tool: runs[*run].file.source.as_ref().map_or("", |source| &source.tool),
         is_simulated: runs[*run].is_simulated(),
-        settings_hash: settings_hash(&runs[*run].file.plan),
+        settings_hash: runs[*run].settings().hash(),
     }));
     (split_into_series(&setups).len() == 1).then_some(order)
 }

@@ -7,8 +7,8 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::columns::{BetterDirection, StatColumn, ValueUnit};
-use super::intervals::{OperationIntervals, have_same_settings, interval_quantile_index};
-use super::plan_fields::PlanFields;
+use super::intervals::{OperationIntervals, interval_quantile_index};
+use super::plan_fields::{AlignedField, PlanFields, align_fields};
 use super::run_counts::RunCount;
 use super::view::{LatencyGroupsView, Measure, Percentile, RunView, StatsRow, TimeSourceCounts};
 use crate::judgement::work::WorkDifference;
@@ -182,8 +182,7 @@ fn judged_work(
 /// The next run that has the same setting as the first.
 fn find_control_run(runs: &[&RunView]) -> Option<ControlRun> {
     let (first, others) = runs.split_first()?;
-    let index =
-        others.iter().position(|run| have_same_settings(&first.file.plan, &run.file.plan))?;
+    let index = others.iter().position(|run| first.settings().is_same_as(run.settings()))?;
     others.get(index).map(|run| ControlRun {
         run: Some(index + 1),
         id: run.file.id.clone(),
@@ -307,29 +306,25 @@ pub(crate) fn diff_run_plans(runs: &[&RunView]) -> Vec<PlanDifference> {
     if runs.iter().any(|run| run.file.source.is_some()) {
         return Vec::new();
     }
-    let plans: Vec<String> = runs
-        .iter()
-        .map(|run| fwit_plan::json::to_compact_string(&run.file.plan.comparable_settings()))
-        .collect();
-    diff_plan_json(&plans.iter().map(String::as_str).collect::<Vec<_>>())
+    diff_plan_fields(&Vec::from_iter(runs.iter().map(|run| run.settings().fields())))
 }
 
 /// The settings in which plans (as JSON) differ, except for their names and cleanups.
 pub fn diff_plan_json(plans: &[&str]) -> Vec<PlanDifference> {
     let plans = Vec::from_iter(plans.iter().map(|plan| fields_without_secrets(plan)));
-    let mut paths = Vec::new();
-    for path in plans.iter().flat_map(|plan| plan.paths()) {
-        if !["name", "cleanup"].contains(&path) && !paths.contains(&path) {
-            paths.push(path);
-        }
-    }
-    let difference_at = |path: &str| {
-        let values = plans.iter().map(|plan| plan.value_at(path).unwrap_or(PlanDifference::ABSENT));
-        let values = Vec::from_iter(values.map(String::from));
-        let differ = values.windows(2).any(|pair| pair[0] != pair[1]);
-        differ.then(|| PlanDifference { field: path.into(), values })
+    diff_plan_fields(&Vec::from_iter(&plans))
+}
+
+fn diff_plan_fields(plans: &[&PlanFields]) -> Vec<PlanDifference> {
+    let difference_in = |AlignedField { path, values }| {
+        let values = || values.iter().map(|value| value.unwrap_or(PlanDifference::ABSENT));
+        let differ = values().zip(values().skip(1)).any(|(a, b)| a != b);
+        (differ && !["name", "cleanup"].contains(&path)).then(|| PlanDifference {
+            field: path.into(),
+            values: values().map(String::from).collect(),
+        })
     };
-    without_implied_differences(paths.into_iter().filter_map(difference_at).collect())
+    without_implied_differences(align_fields(plans).into_iter().filter_map(difference_in).collect())
 }
 
 /// Invalid JSON has no fields.

@@ -30,7 +30,6 @@ pub use self::view::{
     CONFIDENCE_LEVEL, ComparisonIntervals, INTERVAL_QUANTILES, IntervalEstimate,
     OperationIntervals, RatioIntervalEstimates, RunIntervalEstimates, interval_quantile_index,
 };
-pub use super::control_runs::{have_same_settings, settings_hash, stable_hash};
 pub use fwit_stats::sections::MIN_SECONDS_FOR_INTERVAL;
 
 /// A comparison in progress: first all operations together, then each one; within each, run by run.

@@ -1,7 +1,10 @@
 //! A plan as a flat list of fields, so that plans can be compared field by field.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 
+#[derive(Debug)]
 struct Field {
     /// `load.entities`, `cluster.nodes.0.url`.
     path: String,
@@ -10,7 +13,7 @@ struct Field {
 }
 
 /// In the order of the JSON.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub(super) struct PlanFields(Vec<Field>);
 
 impl PlanFields {
@@ -49,4 +52,27 @@ impl PlanFields {
     pub(super) fn value_at(&self, path: &str) -> Option<&str> {
         self.0.iter().find(|field| field.path == path).map(|field| field.value.as_str())
     }
+}
+
+/// A field in several plans.
+pub(super) struct AlignedField<'a> {
+    pub path: &'a str,
+    /// One for each plan.
+    pub values: Vec<Option<&'a str>>,
+}
+
+/// Each field that any of the plans has, in the order in which they first appear.
+pub(super) fn align_fields<'a>(plans: &[&'a PlanFields]) -> Vec<AlignedField<'a>> {
+    let mut aligned = Vec::new();
+    let mut positions = BTreeMap::<&str, usize>::new();
+    for (plan, fields) in plans.iter().enumerate() {
+        for Field { path, value } in &fields.0 {
+            let position = *positions.entry(path).or_insert_with(|| {
+                aligned.push(AlignedField { path, values: vec![None; plans.len()] });
+                aligned.len() - 1
+            });
+            aligned[position].values[plan].get_or_insert(value);
+        }
+    }
+    aligned
 }

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::fault_phases::FaultPhases;
 use super::intervals::view::RunIntervalEstimates;
 use super::live_second::LiveSecond;
+use super::settings::{RunSettings, SettingsCache};
 use super::silent_nodes::SilentNodes;
 use super::stages::StageResults;
 
@@ -126,9 +127,16 @@ pub struct RunView {
     pub event_impacts: Vec<EventImpact>,
     /// What could not be read or shown, as text.
     pub warnings: Vec<String>,
+    #[serde(skip)]
+    pub settings_cache: SettingsCache,
 }
 
 impl RunView {
+    /// Invariant: the plan does not change after the first call, except in a clone of the view.
+    pub fn settings(&self) -> &RunSettings {
+        self.settings_cache.get_or_compute(&self.file.plan)
+    }
+
     /// The cluster latencies of its reads or writes.
     pub fn summary_of_kind(&self, kind: OperationKind) -> Option<&LatencySummary> {
         self.by_kind.iter().find(|(known, _)| *known == kind).map(|(_, summary)| summary)

@@ -10,7 +10,6 @@ use fwit_analysis::judgement::generator_error::LoadGenerator;
 use fwit_analysis::judgement::single_run::median_client_delay;
 use fwit_analysis::judgement::{Basis, JudgedMetric, Reason, ResponseClass, Statistic};
 use fwit_analysis::run::compare::have_different_clocks;
-use fwit_analysis::run::intervals::have_same_settings;
 use fwit_analysis::run::view::{OperationKind, RunEndReason, RunView};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::sides::Sides;
@@ -581,7 +580,7 @@ fn possible_repeats_dimension(grouping: &Grouping) -> Option<&String> {
 
 fn advice_on_repeats(grouping: &Grouping, runs: &[&RunView]) -> String {
     let is_one_plan =
-        || runs.windows(2).all(|pair| have_same_settings(&pair[0].file.plan, &pair[1].file.plan));
+        || runs.windows(2).all(|pair| pair[0].settings().is_same_as(pair[1].settings()));
     match possible_repeats_dimension(grouping) {
         Some(name) => {
             format!("If the rows are repeats, choose that under Repeats (--repeats {name}).")

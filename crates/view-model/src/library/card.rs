@@ -6,9 +6,8 @@ use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::judgement::series::RunFigures;
 use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::flows::leading_flow;
-use fwit_analysis::run::intervals::{
-    IntervalEstimate, interval_quantile_index, settings_hash, stable_hash,
-};
+use fwit_analysis::run::intervals::{IntervalEstimate, interval_quantile_index};
+use fwit_analysis::run::settings::stable_hash;
 use fwit_analysis::run::view::{
     ErrorCount, Measure, MissingFailures, Percentile, RunEndReason, RunView,
 };
@@ -122,7 +121,7 @@ pub struct LibraryCard {
     /// Those of the nodes, as [`describe_hosts`] lists them. Empty for simulated and imported runs.
     #[serde(default)]
     pub host: String,
-    /// A key that is equal for runs with the same setting (`run::intervals::settings_hash`).
+    /// A key that is equal for runs with the same setting (`RunSettings::hash`).
     pub setting: u64,
     /// The run's plan as JSON text, to show how it differs from others. Empty for an experiment.
     #[serde(default)]
@@ -245,8 +244,8 @@ impl LibraryCard {
                 passes.response.percentile_us_if_enough_samples(Percentile::P50)
             }),
             is_capacity_search: view.file.capacity.is_some(),
-            setting: settings_hash(&view.file.plan),
-            plan: fwit_plan::json::to_compact_string(&view.file.plan.comparable_settings()),
+            setting: view.settings().hash(),
+            plan: view.settings().json().into(),
             test: test_of_run(&view.file),
             sweep: view.file.sweep.clone(),
             edited: view.file.edited.clone(),
