@@ -303,9 +303,11 @@ impl PlannedLoad {
 
 /// The clients, or the requests per second. `None` for stages, and for a number of requests or passes.
 fn constant_level(plan: &Plan) -> Option<f64> {
-    let draft = PlanDraft::from_plan(plan);
-    let is_constant = draft.stages.trim().is_empty() && plan.load.limit.is_none();
-    level_text(&draft).parse().ok().filter(|_| is_constant)
+    let level = match plan.load.model {
+        LoadModel::Closed { .. } => f64::from(plan.load.clients),
+        LoadModel::Open { rate_per_s, .. } => rate_per_s,
+    };
+    (plan.load.stages.is_empty() && plan.load.limit.is_none()).then_some(level)
 }
 
 /// A sentence with a leading space. `None` if all runs have the same load.
