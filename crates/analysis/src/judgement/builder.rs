@@ -194,7 +194,8 @@ impl EvidenceBuilder<'_> {
             if let Statistic::Percentile(p) = estimate.metric.statistic { p } else { 0.5 };
         let Some(compared) = Percentile::from_quantile(quantile) else { return false };
         let negligible = NEGLIGIBLE_SHARE * (1.0 - quantile) * first.responses.total.issued as f64;
-        let mut ratios = Vec::new();
+        let mut is_above_all = true;
+        let mut is_below_all = true;
         let mut operations = 0;
         for (op, counts) in &first.responses.by_op {
             let ratio_at = |percentile| {
@@ -207,13 +208,17 @@ impl EvidenceBuilder<'_> {
                 // The change may be this operation's own.
                 return false;
             }
-            let known = Vec::from_iter(Percentile::ALL.into_iter().filter_map(ratio_at));
-            operations += usize::from(!known.is_empty());
-            ratios.extend(known);
+            let mut known = Percentile::ALL.into_iter().filter_map(ratio_at).peekable();
+            operations += usize::from(known.peek().is_some());
+            for ratio in known {
+                is_above_all &= estimate.ratio > ratio * TOLERANCE;
+                is_below_all &= estimate.ratio < ratio / TOLERANCE;
+                if !is_above_all && !is_below_all {
+                    return false;
+                }
+            }
         }
         operations > 1
-            && (ratios.iter().all(|ratio| estimate.ratio > ratio * TOLERANCE)
-                || ratios.iter().all(|ratio| estimate.ratio < ratio / TOLERANCE))
     }
 }
 

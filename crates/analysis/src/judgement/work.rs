@@ -187,6 +187,9 @@ impl OutcomeShift {
         sums: &Sides<RunResponses>,
     ) -> Option<OutcomeShift> {
         let counts = sums.as_ref().map(|sum| sum.of(op)).transpose()?;
+        if counts.iter().all(|side| side.count(class) == 0) {
+            return None;
+        }
         let ComparedShares { shares, standard_errors } =
             compare_shares(counts.map(|side| side.count(class)), counts.map(ResponseCounts::ended));
         let rise = shares.candidate - shares.baseline;
