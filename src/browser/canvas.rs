@@ -85,7 +85,7 @@ pub struct CanvasPainter {
 }
 
 impl CanvasPainter {
-    /// Creates a painter with the colours and font that CSS computes for `host`.
+    /// Creates a painter with the page's colours, and the font that CSS computes for `host`.
     pub fn new(host: &Element) -> Result<Self, JsValue> {
         let document =
             web_sys::window().and_then(|w| w.document()).ok_or("this thread has no document")?;
@@ -107,7 +107,7 @@ impl CanvasPainter {
     /// # Errors
     /// If the browser cannot provide a canvas for reading the colours.
     pub fn reload_theme(&self, host: &Element) -> Result<(), JsValue> {
-        let palette = theme::read_css_palette(host)?;
+        let palette = theme::read_css_palette()?;
         *self.colors.borrow_mut() =
             ColorName::ALL.iter().map(|color| palette.color(*color).to_css_hex()).collect();
         *self.palette.borrow_mut() = palette;
@@ -360,7 +360,14 @@ impl DrawContext<'_> {
         fill: Fill,
         hollow: bool,
     ) {
-        let corners = shape.outline_vertices(radius);
+        let mut corners = shape.outline_vertices(radius);
+        if !shape.is_stroked() {
+            // Repeating the first edge closes the outline. Chromium's `closePath` takes time in
+            // proportion to the whole path, which has all markers.
+            let first_edge = Vec::from_iter(corners.iter().take(2).copied());
+            let continued = |corner| OutlineVertex { starts_subpath: false, ..corner };
+            corners.extend(first_edge.into_iter().map(continued));
+        }
         self.context.begin_path();
         for p in points.iter().filter(|p| p.is_drawable()) {
             if shape == MarkerShape::Circle {
@@ -374,9 +381,6 @@ impl DrawContext<'_> {
                 } else {
                     self.context.line_to(p.x + dx, p.y + dy);
                 }
-            }
-            if !shape.is_stroked() {
-                self.context.close_path();
             }
         }
         if shape.is_stroked() || hollow {

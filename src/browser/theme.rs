@@ -14,12 +14,12 @@ fn prefers_dark() -> bool {
         .is_some_and(|m| m.matches())
 }
 
-/// Returns the palette that CSS computes for `host`. Undefined properties fall back to the built-in
-/// palette.
+/// Returns the palette that CSS computes for the root element. Undefined properties fall back to the
+/// built-in palette.
 ///
 /// Each colour is painted and read back, so that every CSS colour works: `light-dark()`, `oklch()`,
 /// names.
-pub fn read_css_palette(host: &Element) -> Result<ColorPalette, JsValue> {
+pub fn read_css_palette() -> Result<ColorPalette, JsValue> {
     let window = web_sys::window().ok_or("this thread has no window")?;
     let document = window.document().ok_or("this window has no document")?;
     let count = ColorName::ALL.len();
@@ -32,9 +32,9 @@ pub fn read_css_palette(host: &Element) -> Result<ColorPalette, JsValue> {
         .get_context_with_context_options("2d", &options)?
         .ok_or("no 2d canvas")?
         .unchecked_into();
-    let probe: HtmlElement = document.create_element("span")?.unchecked_into();
-    probe.style().set_property("display", "none")?;
-    host.append_child(&probe)?;
+    // In the body, it would make the browser compute the styles of the page again, for each chart.
+    let probe: HtmlElement = document.create_element("template")?.unchecked_into();
+    document.query_selector("head")?.ok_or("this document has no head")?.append_child(&probe)?;
     let built_in = if prefers_dark() { ColorPalette::dark() } else { ColorPalette::light() };
     let style = window.get_computed_style(&probe)?.ok_or("no computed style")?;
     for (i, color) in ColorName::ALL.into_iter().enumerate() {
