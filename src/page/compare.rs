@@ -468,11 +468,11 @@ impl FilteredRuns {
             let Some(whole) = whole.try_get_value() else { return };
             let result = extract_parts(library, &whole, &part).await;
             error.try_set(result.as_ref().err().cloned());
-            selection.try_set(if result.is_ok() {
-                part.selection
-            } else {
-                RunSelection::default()
-            });
+            let applied = if result.is_ok() { part.selection } else { RunSelection::default() };
+            // Each change of these two signals builds the document again.
+            if selection.try_with_untracked(|old| *old != applied) == Some(true) {
+                selection.set(applied);
+            }
             let parts = result.unwrap_or(whole);
             let is_same = |old: &OpenedComparisonRuns| {
                 old.iter().zip(parts.iter()).all(|(a, b)| Arc::ptr_eq(a, b))

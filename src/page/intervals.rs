@@ -30,11 +30,8 @@ pub struct ConfidenceIntervalComputation {
     pub latest: RwSignal<Option<Arc<ComparisonIntervals>>>,
     /// The state of their computation.
     pub state: RwSignal<IntervalComputationStatus>,
-    /// The saved run that serves as the control. The outer option is `None` until the search for it
-    /// has finished.
-    control: RwSignal<Option<Option<Arc<OpenedRun>>>>,
-    /// Whether only a time range of the runs is compared. A whole run cannot be the control then.
-    is_partial: Signal<bool>,
+    /// The saved run that serves as the control. A whole run cannot be the control of a part.
+    saved_control: Memo<Option<ControlRun>>,
 }
 
 /// The opened runs of a comparison, the baseline first.
@@ -51,18 +48,22 @@ impl ConfidenceIntervalComputation {
         is_needed: Memo<bool>,
     ) -> ConfidenceIntervalComputation {
         let library = expect_context::<RunLibrary>();
+        // The outer option is `None` until the search has finished.
+        let control = RwSignal::new(has_own_control.then_some(None::<Arc<OpenedRun>>));
         let computation = ConfidenceIntervalComputation {
             latest: RwSignal::new(None),
             state: RwSignal::new(IntervalComputationStatus::NotStarted),
-            control: RwSignal::new(has_own_control.then_some(None)),
-            is_partial,
+            saved_control: Memo::new(move |_| {
+                let run = control.get().flatten().filter(|_| is_needed.get() && !is_partial.get());
+                run.map(|run| control_from_saved_run(&run))
+            }),
         };
         if !has_own_control {
             let runs = runs.get_untracked();
             // Not cancelled with the view: the store calls back even if the future was dropped.
             leptos::task::spawn_local(async move {
                 let found = library.find_run_with_same_settings(&runs).await;
-                computation.control.try_set(Some(found));
+                control.try_set(Some(found));
             });
         }
         // Dropped with the view, which cancels the request.
@@ -73,15 +74,15 @@ impl ConfidenceIntervalComputation {
             let runs = runs.get();
             if !is_needed.get() {
                 pending.set_value(None);
-                computation.latest.set(None);
+                computation.clear_result();
                 computation.state.set(IntervalComputationStatus::Done);
                 return runs;
             }
-            let Some(control) = computation.control.get() else { return runs };
+            let Some(control) = control.get() else { return runs };
             let mut list: Vec<Arc<OpenedRun>> = runs.to_vec();
-            list.extend(control.filter(|_| !computation.is_partial.get_untracked()));
+            list.extend(control.filter(|_| !is_partial.get_untracked()));
             if before.is_some_and(|before| !Arc::ptr_eq(&before, &runs)) {
-                computation.latest.set(None);
+                computation.clear_result();
             }
             pending.update_value(|pending| drop(pending.take()));
             computation.state.set(IntervalComputationStatus::InProgress(0.0));
@@ -95,6 +96,11 @@ impl ConfidenceIntervalComputation {
             runs
         });
         computation
+    }
+
+    /// Notifies only if there was a result, because the comparison is then built again.
+    fn clear_result(self) {
+        self.latest.maybe_update(|latest| latest.take().is_some());
     }
 
     fn apply_update(self, update: ComparisonUpdate) {
@@ -117,8 +123,7 @@ impl ConfidenceIntervalComputation {
     /// Returns the comparison's control: one of its own runs if there is one, otherwise a run from
     /// the library.
     pub fn resolve_control_run(self, own_control: Option<ControlRun>) -> Option<ControlRun> {
-        let chosen = || self.control.get().flatten().filter(|_| !self.is_partial.get());
-        own_control.or_else(|| chosen().map(|run| control_from_saved_run(&run)))
+        own_control.or_else(|| self.saved_control.get())
     }
 }
 
