@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU16, AtomicU64};
 use futures_util::future::{Either, select};
 use fwit_plan::plan::{BaseUrl, NodeConfig};
 use fwit_plan::protocol::{
-    EventSubscription, Operation, Protocol, ProtocolRequest, ProtocolResponse,
+    EventSubscription, HttpStatusSet, Operation, Protocol, ProtocolRequest, ProtocolResponse,
 };
 use fwit_plan::secret::{ForeignHeaders, ForeignText};
 use fwit_quantities::sample::{HttpVersion, NetworkTiming, RequestOutcome};
@@ -321,7 +321,7 @@ pub enum RedirectMode {
 
 /// One request to one address.
 #[derive(Clone, Copy)]
-#[allow(missing_debug_implementations, reason = "holds a closure")]
+#[allow(missing_debug_implementations, reason = "the request may have secrets")]
 pub struct TransportRequest<'a> {
     /// Index of the address.
     pub address: usize,
@@ -329,8 +329,8 @@ pub struct TransportRequest<'a> {
     pub base: &'a str,
     /// What to send.
     pub request: &'a ProtocolRequest<'a>,
-    /// Whether the response's text is needed, by status.
-    pub wants_text: &'a dyn Fn(u16) -> bool,
+    /// The statuses whose response's text is needed.
+    pub text_statuses: &'a HttpStatusSet,
     pub redirects: RedirectMode,
     /// Up to date once the future of [`Transport::send`] is dropped.
     pub progress: Option<&'a ResponseProgress>,
@@ -344,7 +344,7 @@ impl<'a> TransportRequest<'a> {
             address,
             base,
             request,
-            wants_text: &|_| false,
+            text_statuses: &HttpStatusSet::EMPTY,
             redirects,
             progress: None,
         }
@@ -352,7 +352,7 @@ impl<'a> TransportRequest<'a> {
 
     /// Like [`TransportRequest::new`], but the response's text is always needed.
     pub fn with_text(address: usize, base: &'a str, request: &'a ProtocolRequest<'a>) -> Self {
-        TransportRequest { wants_text: &|_| true, ..Self::new(address, base, request) }
+        TransportRequest { text_statuses: &HttpStatusSet::ALL, ..Self::new(address, base, request) }
     }
 
     #[must_use]
@@ -377,15 +377,6 @@ impl<'a> TransportRequest<'a> {
     /// lead anywhere.
     pub fn takes_credentials(&self) -> bool {
         !self.follows_any_redirect() && !self.request.headers.is_anonymous
-    }
-
-    /// The start of the lowest status class (200, 300, 400 or 500) with a status whose body text is
-    /// needed. 600 if there is none.
-    pub fn min_status_needing_text(&self) -> u16 {
-        let status_classes = [(200, 206), (300, 308), (400, 431), (500, 511)];
-        let first_class =
-            status_classes.iter().find(|(from, to)| (*from..=*to).any(self.wants_text));
-        first_class.map_or(600, |(from, _)| *from)
     }
 }
 

@@ -165,7 +165,9 @@ impl ThreadHttpClient {
         completed.reply.is_compressed = found.is_compressed;
         self.copy_response_headers(head, &found, call.request, &mut completed.reply);
         completed.redirect_url = redirect_url(head, outgoing);
-        let text = (call.wants_text)(head.status)
+        let text = call
+            .text_statuses
+            .contains(head.status)
             .then(|| Box::new(BodyTextReader::new(head, &self.settings.memory)));
         let ResponseHeaders { keep_alive_timeout, server_time, .. } = found;
         InspectedHead { completed, text, arrived_at, keep_alive_timeout, server_time }

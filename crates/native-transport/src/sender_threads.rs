@@ -11,7 +11,7 @@ use std::thread;
 
 use futures_util::future::{Either, select};
 use fwit_engine::environment::{RedirectMode, ResponseProgress, TransportError, TransportRequest};
-use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders};
+use fwit_plan::protocol::{HttpMethod, HttpStatusSet, ProtocolRequest, RequestHeaders};
 use tokio::runtime::Builder;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
@@ -147,7 +147,7 @@ impl SenderThreadPool {
             binary_body: request.binary_body.clone(),
             headers: self.shared_header_set(&request.headers),
             safe: request.safe,
-            min_status_needing_text: call.min_status_needing_text(),
+            text_statuses: *call.text_statuses,
             redirects: call.redirects,
             progress: progress.shared.clone(),
             response_sender,
@@ -156,12 +156,7 @@ impl SenderThreadPool {
         let thread = self.pick_thread(&counts);
         let _in_flight = InFlightGuard::new(&counts.by_thread[thread]);
         self.threads[thread].jobs.send(job).map_err(|_| ended())?;
-        let mut response = response.await.map_err(|_| ended())??;
-        if !(call.wants_text)(response.reply.status) {
-            response.reply.text = None;
-            response.reply.too_long = false;
-        }
-        Ok(response)
+        response.await.map_err(|_| ended())?
     }
 }
 
@@ -175,8 +170,7 @@ struct RequestJob {
     binary_body: Option<Arc<[u8]>>,
     headers: Arc<RequestHeaders>,
     safe: bool,
-    /// The lowest status whose text may be needed.
-    min_status_needing_text: u16,
+    text_statuses: HttpStatusSet,
     redirects: RedirectMode,
     progress: Arc<ResponseProgress>,
     response_sender: oneshot::Sender<Result<Box<CompletedResponse>, TransportError>>,
@@ -203,7 +197,7 @@ async fn execute_request_job(client: Rc<ThreadHttpClient>, job: RequestJob) {
         binary_body,
         headers,
         safe,
-        min_status_needing_text,
+        text_statuses,
         redirects,
         progress,
         mut response_sender,
@@ -216,12 +210,11 @@ async fn execute_request_job(client: Rc<ThreadHttpClient>, job: RequestJob) {
         headers: Cow::Borrowed(&headers),
         safe,
     };
-    let wants_text = &|status| status >= min_status_needing_text;
     let call = TransportRequest {
         address: 0,
         base: &base,
         request: &request,
-        wants_text,
+        text_statuses: &text_statuses,
         redirects,
         progress: Some(&progress),
     };

@@ -135,7 +135,7 @@ impl Transport for NativeTransport {
         let completed = completed?;
         // An error status counts even without its text.
         let status = completed.reply.status;
-        if completed.is_out_of_memory && status < 400 && (call.wants_text)(status) {
+        if completed.is_out_of_memory && status < 400 && call.text_statuses.contains(status) {
             return Err(ExhaustedResource::Memory.to_transport_error());
         }
         Ok(completed.reply)

@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::body::Body;
-use axum::extract::ConnectInfo;
 use axum::extract::ws::{Message, WebSocketUpgrade};
+use axum::extract::{ConnectInfo, Path};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::routing::{any, get};
 use common::single_node_transport;
@@ -20,11 +20,11 @@ use futures_util::SinkExt as _;
 use futures_util::future::join_all;
 use fwit_engine::environment::{
     EventStream as _, EventStreamItem, MAX_BODY_BYTES, Transport as _, TransportError,
-    TransportResponse,
+    TransportRequest, TransportResponse,
 };
 use fwit_native_transport::transport::NativeTransport;
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{EventStreamKind, EventSubscription, ProtocolRequest};
+use fwit_plan::protocol::{EventStreamKind, EventSubscription, HttpStatusSet, ProtocolRequest};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::ring;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
@@ -157,6 +157,34 @@ async fn reads_responses_and_describes_failures() {
             assert_eq!((busy.status, busy.retry_after.unwrap().0), (503, 3_000_000));
             let round = expect_error_message(send_get(&transport, &node, "/round", true).await);
             assert!(round.contains("redirected more than"), "{round}");
+        };
+        LocalSet::new().run_until(work).await;
+    }
+}
+
+#[tokio::test]
+async fn reads_the_text_of_exactly_the_requested_statuses() {
+    let respond =
+        |Path(status): Path<u16>| async move { (StatusCode::from_u16(status).unwrap(), "text") };
+    let node = start_test_server(Router::new().route("/{status}", get(respond))).await;
+    let statuses = [200, 201, 207, 226, 299, 400, 499, 599];
+    for threads in [0, 2] {
+        let transport = single_node_transport(&node, threads);
+        let work = async {
+            for wanted in statuses {
+                let text_statuses = &HttpStatusSet::from_predicate(|status| status == wanted);
+                for status in statuses {
+                    let path = format!("/{status}");
+                    let request = ProtocolRequest::get(&path);
+                    let call = TransportRequest {
+                        text_statuses,
+                        ..TransportRequest::new(0, &node, &request)
+                    };
+                    let reply = transport.send(&call).await.unwrap();
+                    let expected = (status == wanted).then_some("text");
+                    assert_eq!(reply.unmasked_text(), expected, "{status}, {threads} threads");
+                }
+            }
         };
         LocalSet::new().run_until(work).await;
     }

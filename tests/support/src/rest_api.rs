@@ -307,7 +307,7 @@ impl Transport for RestApi {
             status,
             location: path.map(|path| format!("{}{path}", call.base)).map(Into::into),
             bytes: body_text(&body).len() as u64,
-            text: (call.wants_text)(status).then(|| body_text(&body)).map(Into::into),
+            text: call.text_statuses.contains(status).then(|| body_text(&body)).map(Into::into),
             redirect,
             leader: target.clone().filter(|_| path.is_none()).map(Into::into),
             retry_after: body["retry_after"].as_f64().map(Micros::from_secs),

@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::rc::Rc;
 
 use futures_util::future::{Either, select};
-use fwit_plan::protocol::{CapturedValues, LoginStage, Operation, OperationKind};
+use fwit_plan::protocol::{CapturedValues, HttpStatusSet, LoginStage, Operation, OperationKind};
 use fwit_plan::secret::{ForeignText, Redactor};
 use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::{NetworkTiming, RequestOutcome, RequestSample};
@@ -62,15 +62,18 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let needs_text = request.needs_text
                 || may_show_login_form
                 || moved.is_some() && self.session.login_pages.needs_text(&http.path);
-            let wants_text =
-                |status| needs_text || self.protocol.needs_body_text(operation, status);
+            let text_statuses = if needs_text {
+                HttpStatusSet::ALL
+            } else {
+                self.protocol.statuses_needing_text(operation)
+            };
             let progress = ResponseProgress::default();
             let call = TransportRequest {
                 progress: Some(&progress),
                 address,
                 base,
                 request: http,
-                wants_text: &wants_text,
+                text_statuses: &text_statuses,
                 redirects: if is_followed { RedirectMode::Any } else { RedirectMode::Manual },
             };
             exchange.response = match select(

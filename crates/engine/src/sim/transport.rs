@@ -199,7 +199,7 @@ impl SimTransport {
             }
             SimResponseBody::Value(value) => {
                 reply.bytes = u64::from(value.bytes);
-                if (call.wants_text)(status)
+                if call.text_statuses.contains(status)
                     && let Some(text) = value.stored_text()
                 {
                     let is_blob = call.request.path.starts_with("/db/api/v1/blob/");
@@ -220,7 +220,7 @@ impl SimTransport {
         };
         if let Some(text) = text {
             reply.bytes = text.len() as u64;
-            reply.text = (call.wants_text)(status).then_some(text.into());
+            reply.text = call.text_statuses.contains(status).then_some(text.into());
         }
         if node != first_node {
             reply.final_url = Some(format!("{}{}", sim_node_url(node), call.request.path).into());

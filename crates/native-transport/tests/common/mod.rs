@@ -8,7 +8,7 @@ use fwit_engine::environment::{
 use fwit_native_transport::clock::NativeClock;
 use fwit_native_transport::transport::{NativeTransport, NativeTransportConfig};
 use fwit_plan::plan::{BaseUrl, Plan, preset_plan};
-use fwit_plan::protocol::ProtocolRequest;
+use fwit_plan::protocol::{HttpStatusSet, ProtocolRequest};
 use rustls::ClientConfig;
 
 pub fn single_node_transport(node: &str, threads: usize) -> NativeTransport {
@@ -51,7 +51,7 @@ pub async fn send_request(
             address: 0,
             base,
             request,
-            wants_text: &|_| true,
+            text_statuses: &HttpStatusSet::ALL,
             redirects: if follow { RedirectMode::Any } else { RedirectMode::SameNode },
         })
         .await

@@ -6,20 +6,16 @@ use super::operation::Operation;
 use super::operation_kind::OperationKind;
 use super::request::ProtocolResponse;
 use super::response_rules::{ResponseBody, find_failing_rule};
-use super::{CUSTOM_PROTOCOL, Protocol};
+use super::{CUSTOM_PROTOCOL, HttpStatusSet, Protocol};
 
 impl Protocol {
-    /// Whether the body text is needed to classify a response with this status.
-    pub fn needs_body_text(&self, operation: &Operation, status: u16) -> bool {
-        let checks_markup =
-            (200..300).contains(&status) && self.forbids_html_or_xml_response(operation);
-        status >= 400
-            || checks_markup
-            || operation
-                .expectation
-                .as_ref()
-                .is_some_and(|expected| expected.needs_body_text(status))
-            || operation.statuses_needing_body.contains(status)
+    /// The statuses whose responses are classified or described with their body text.
+    pub fn statuses_needing_text(&self, operation: &Operation) -> HttpStatusSet {
+        if self.forbids_html_or_xml_response(operation) {
+            operation.statuses_needing_body | HttpStatusSet::SUCCESSES
+        } else {
+            operation.statuses_needing_body
+        }
     }
 
     /// Classifies a response: by the operation's rules, then by the protocol's, then by the

@@ -35,8 +35,9 @@ use super::record_access::RecordAccess;
 use super::record_target::list_id_names;
 use super::request::HeaderSets;
 use super::request_effect::RequestEffect;
-use super::response_rules::{BodyCondition, HttpStatusSet, ResponseRule};
+use super::response_rules::{BodyCondition, ResponseRule};
 use super::setup_values::SetupValues;
+use super::status_set::HttpStatusSet;
 use super::step_state::list_unneeded_values;
 use super::teardown::{TeardownOwner, TeardownStep};
 use super::template_text::mentions_exactly;
@@ -601,6 +602,11 @@ impl ProtocolCompiler {
             is_sent_to_admin: false,
             pass_names: Vec::new(),
             picks_at_random: false,
+            statuses_needing_body: statuses_needing_body(
+                &rules,
+                expectation.as_ref(),
+                may_lack_value,
+            ),
             expectation,
             shared_header_names: Vec::from_iter(
                 self.context().shared_headers.keys().filter(|name| !is_own_header(name)).cloned(),
@@ -620,7 +626,6 @@ impl ProtocolCompiler {
             captures: self.needed_captures(spec),
             find_by: spec.find_by.clone(),
             request,
-            statuses_needing_body: statuses_needing_body(&rules, may_lack_value),
             rules,
             value,
             version,
@@ -762,15 +767,17 @@ impl ProtocolCompiler {
 }
 
 /// `may_lack_value`: whether a successful response must be searched for a value.
-fn statuses_needing_body(rules: &[ResponseRule], may_lack_value: bool) -> HttpStatusSet {
-    let mut statuses = HttpStatusSet::default();
-    for status in 100..600 {
-        let is_success = (200..300).contains(&status);
-        if rules.iter().any(|rule| rule.needs_body_text(status)) || (is_success && may_lack_value) {
-            statuses.insert(status);
-        }
-    }
-    statuses
+fn statuses_needing_body(
+    rules: &[ResponseRule],
+    expectation: Option<&Expectation>,
+    may_lack_value: bool,
+) -> HttpStatusSet {
+    HttpStatusSet::from_predicate(|status| {
+        status >= 400
+            || may_lack_value && HttpStatusSet::SUCCESSES.contains(status)
+            || rules.iter().any(|rule| rule.needs_body_text(status))
+            || expectation.is_some_and(|expected| expected.needs_body_text(status))
+    })
 }
 
 /// The names of all values that a pass of any flow can have.

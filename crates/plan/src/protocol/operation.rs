@@ -12,7 +12,8 @@ use super::operation_kind::OperationKind;
 use super::placeholder::{DynamicValues, Placeholder, TemplateVariable};
 use super::record_access::RecordAccess;
 use super::request::{ProtocolRequest, ProtocolResponse, RequestTemplate};
-use super::response_rules::{HttpStatusSet, ResponseBody, ResponseRule};
+use super::response_rules::{ResponseBody, ResponseRule};
+use super::status_set::HttpStatusSet;
 use super::template::{TemplateValues, TextTemplate};
 
 /// How to judge the IDs that an operation returns.
@@ -87,7 +88,7 @@ pub struct Operation {
     pub(super) id_names: Vec<String>,
     pub(super) request: RequestTemplate,
     pub(super) rules: Vec<ResponseRule>,
-    /// Statuses whose responses can only be classified with their body text.
+    /// Statuses whose responses can only be classified or described with their body text.
     pub(super) statuses_needing_body: HttpStatusSet,
     pub(super) value: Option<ValueExtractor>,
     pub(super) version: Option<ValueExtractor>,

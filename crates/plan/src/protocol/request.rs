@@ -241,7 +241,7 @@ pub struct ProtocolResponse<'a> {
     pub status: u16,
     /// Bytes of the body.
     pub bytes: u64,
-    /// The body's text, if [`super::Protocol::needs_body_text`] returned true.
+    /// The body's text, if its status is among [`super::Protocol::statuses_needing_text`].
     pub text: Option<&'a str>,
     /// The headers that the request captures, or that its rules test.
     pub headers: &'a [(String, String)],

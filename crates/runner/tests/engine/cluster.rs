@@ -316,7 +316,7 @@ impl Transport for FakeCluster {
         {
             reply.status = status;
             reply.bytes = text.len() as u64;
-            reply.text = (call.wants_text)(status).then_some(text.into());
+            reply.text = call.text_statuses.contains(status).then_some(text.into());
         }
         if call.request.path.ends_with("/events") && !state.has_rate_limited.replace(true) {
             let pause = Some(Micros(2_000_000));

@@ -214,6 +214,9 @@ fn a_capture_from_a_header_needs_no_body() {
     for (place, needs_body) in [("{header: Location}", false), ("/id", true)] {
         let yaml = format!("steps: [{{get: /a, capture: {{id: {place}}}}}, get: '/b/${{id}}']");
         let protocol = Scenario::from_short_form(&yaml).prepare().0.cluster.protocol;
-        assert_eq!(protocol.needs_body_text(&protocol.operations()[0], 200), needs_body);
+        assert_eq!(
+            protocol.statuses_needing_text(&protocol.operations()[0]).contains(200),
+            needs_body
+        );
     }
 }

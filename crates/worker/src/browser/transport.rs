@@ -155,7 +155,7 @@ impl Transport for FetchTransport {
             body: &call.request.body,
             binary_body: call.request.binary_body.as_deref(),
             captured_headers: &call.request.headers.captured,
-            min_status_needing_text: call.min_status_needing_text(),
+            min_status_needing_text: call.text_statuses.lowest().unwrap_or(u16::MAX),
             follow: call.follows_any_redirect(),
             allows_caching,
         };
@@ -277,7 +277,10 @@ fn to_transport_response(
         status: redirect_status.and_then(|status| status.parse().ok()).unwrap_or(response.status),
         location: location.map(|url| without_gateway_tokens(url).into()),
         bytes: response.text.as_ref().map_or(response.bytes, |text| text.len() as u64),
-        text: response.text.filter(|_| (call.wants_text)(response.status)).map(Into::into),
+        text: response
+            .text
+            .filter(|_| call.text_statuses.contains(response.status))
+            .map(Into::into),
         too_long: response.too_long,
         leader: response.leader.map(|url| without_gateway_tokens(&url).into()),
         leader_hint: response.leader_hint.map(Into::into),

@@ -25,7 +25,8 @@ fn build_sample_request<'a>(protocol: &'a Protocol, op: &str) -> ProtocolRequest
 fn classify_response(protocol: &Protocol, op: &str, status: u16, text: &str) -> RequestOutcome {
     let op = operation_index(protocol, op);
     // Like the engine, passes the text only if the protocol needs it.
-    let body_text = protocol.needs_body_text(&protocol.operations()[op], status).then_some(text);
+    let body_text =
+        protocol.statuses_needing_text(&protocol.operations()[op]).contains(status).then_some(text);
     protocol.classify_response(
         protocol.operations().get(op),
         &ProtocolResponse { status, bytes: text.len() as u64, text: body_text, headers: &[] },
@@ -88,7 +89,9 @@ fn classifies_insi_responses() {
         assert_eq!(classify_response(&insi, op, status, text), outcome, "{op} {status} {text}");
     }
     assert!(
-        !insi.needs_body_text(&insi.operations()[operation_index(&insi, "blob_get")], 200),
+        !insi
+            .statuses_needing_text(&insi.operations()[operation_index(&insi, "blob_get")])
+            .contains(200),
         "no body is decoded without need"
     );
     let text = r#"{"status":"ok","node":"n2","role":"follower","leader":"127.0.0.1:12222","leader_url":"http://127.0.0.1:7101"}"#;
