@@ -131,12 +131,12 @@ impl Exchange {
         }
     }
 
-    /// Its end, for its pass.
     /// Whether it has succeeded with an expected redirect, whose target got no request.
     pub fn has_ended_with_redirect(&self) -> bool {
         self.outcome == RequestOutcome::Ok && self.reply().is_some_and(|it| it.location.is_some())
     }
 
+    /// Its end, for its pass.
     pub fn to_try_end(&self, due: Micros, done: Micros) -> TryEnd {
         let Exchange { outcome, readiness, node, .. } = *self;
         TryEnd { outcome, readiness, status: self.status(), node, due, done }
