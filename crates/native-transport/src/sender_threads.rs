@@ -3,7 +3,7 @@
 
 use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -24,10 +24,11 @@ use crate::settings::HttpClientSettings;
 #[derive(Debug)]
 pub(crate) struct SenderThreadPool {
     threads: Vec<SenderThread>,
-    /// For each base URL, the number of requests in flight on each thread.
-    in_flight: RefCell<HashMap<String, Rc<InFlightCounts>>>,
+    /// For each base URL, the number of requests in flight on each thread. There are so few keys in
+    /// these two maps that comparing them is faster than hashing.
+    in_flight: RefCell<BTreeMap<String, Rc<InFlightCounts>>>,
     /// A protocol's sets of headers, copied once for all threads.
-    headers: RefCell<HashMap<u16, Arc<RequestHeaders>>>,
+    headers: RefCell<BTreeMap<u16, Arc<RequestHeaders>>>,
 }
 
 #[derive(Debug)]
