@@ -101,7 +101,7 @@ impl SecretVisitor<'_> {
 
     /// `parent` is the name of the member that has this value.
     pub(super) fn visit(&mut self, parent: &str, json: &mut Value) {
-        let key_header = json.pointer("/auth/header").and_then(Value::as_str);
+        let key_header = json.get("auth").and_then(|auth| auth.get("header")?.as_str());
         self.key_headers.extend(key_header.map(String::from));
         let members = match json {
             Value::Object(members) => members,
