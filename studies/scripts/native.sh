@@ -92,6 +92,35 @@ count_work() { # CLIENT PROGRAM
     '{ printf "%s: %d instructions and %.2f system calls per GET\n", name, ($1 - $5) / ($2 - $6), ($3 - $7) / ($4 - $8) }'
 }
 
+# The rounds of the table are too few to separate fwit from wrk.
+compare_with_wrk() {
+  local url="$node/db/api/v1/get?key=a"
+  for _ in $(seq 15); do
+    one GET fwit "$fwit" run -c 50 --duration 3s --no-save "$url"
+    one GET wrk wrk -t1 -c50 -d3s "$url"
+  done | awk -F '|' 'NR % 2 { ours = $4; next } { print ours / $4 }' | sort -n | awk '{ ratio[NR] = $1 }
+    END { printf "fwit / wrk per CPU second, %d pairs: %.2f (%.2f to %.2f)\n", NR, ratio[(NR + 1) / 2], ratio[1], ratio[NR] }'
+}
+
+# Prints the work per request of the engine's thread, which is the first one. Both figures are differences, so they
+# leave out the start.
+measure_engine_thread() { # CLIENT PROGRAM
+  local load=("$2" run -c 50 --threads 2 --no-save "$node/db/api/v1/get?key=a") counts=() count pid
+  for count in 20000 120000; do
+    valgrind --tool=callgrind --separate-threads=yes --callgrind-out-file=counts "${load[@]}" -n $count >out 2>&1
+    counts+=("$(awk '/^summary:/ { print $2 }' counts-01)" "$count")
+  done
+  "${load[@]}" --duration 12s >out 2>&1 &
+  pid=$!
+  for _ in 1 2; do
+    sleep 5
+    counts+=("$(cut -d ' ' -f 1 "/proc/$pid/task/$pid/schedstat")" "$(counted)")
+  done
+  wait $pid
+  echo "${counts[@]}" | awk -v name="$1" \
+    '{ printf "%s --threads 2, first thread: %d instructions and %.1f µs per GET\n", name, ($3 - $1) / ($4 - $2), ($7 - $5) / ($8 - $6) / 1000 }'
+}
+
 echo "| requests, client | requests/s | requests per second of the client's CPU |"
 echo "| --- | ---: | ---: |"
 for _ in $(seq "$rounds"); do
@@ -108,8 +137,11 @@ for _ in $(seq "$rounds"); do
   [ -z "$older" ] || one mix "fwit before" "$older" run mix.json --native --no-save
   one mix "k6 with fwit's script" k6 run --quiet mix.js
 done
+compare_with_wrk
 count_work fwit "$fwit"
 [ -z "$older" ] || count_work "fwit before" "$older"
+measure_engine_thread fwit "$fwit"
+[ -z "$older" ] || measure_engine_thread "fwit before" "$older"
 if [ -n "${FWIT_NATIVE_PAGE:-}" ]; then
   "$FWIT_NATIVE_PAGE" "$fwit" get.json "$rounds"
   "$FWIT_NATIVE_PAGE" "$fwit" get.json memory

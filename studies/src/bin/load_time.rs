@@ -17,8 +17,8 @@ use anyhow::{Context as _, Result, ensure};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use fwit_analysis::run::link::{LinkOptions, encode_run_link};
-use fwit_e2e::bench::median;
 use fwit_e2e::{Browser, PageServer};
+use fwit_studies::format_paired_times;
 use fwit_test_support::simulated;
 use http::{HeaderValue, Response, StatusCode, header};
 use http_body_util::Full;
@@ -62,16 +62,7 @@ fn print_row(page: &BenchmarkedPage, network: &NetworkProfile, rounds: usize) ->
             kilobytes[build] = format!("{:.0}", load.received_bytes / 1000.0);
         }
     }
-    let describe = |times: &Vec<f64>| {
-        let low = times.iter().copied().fold(f64::INFINITY, f64::min);
-        let high = times.iter().copied().fold(0.0, f64::max);
-        format!("{:.0} ms [{low:.0}–{high:.0}]", median(times.clone()))
-    };
-    let other = times.get(1).map_or("– | –".into(), |other| {
-        let ratios = times[0].iter().zip(other).map(|(ours, theirs)| ours / theirs);
-        format!("{} | {:.2}", describe(other), median(ratios.collect()))
-    });
-    println!("| {} | {} | {} | {other} |", page.name, kilobytes.join(" / "), describe(&times[0]));
+    println!("| {} | {} | {} |", page.name, kilobytes.join(" / "), format_paired_times(&times));
     Ok(())
 }
 

@@ -11,7 +11,7 @@ pub(super) const CI_STUDIES: [StudyInvocation; 3] = [
     StudyInvocation { name: "latency_group_rates", arguments: &["4", "4"] },
 ];
 
-pub const ALL_PROOFS: [ValidationProof; 31] = [
+pub const ALL_PROOFS: [ValidationProof; 32] = [
     ValidationProof {
         name: "slow",
         description: "the tests whose name starts with `slow_`: long simulations, most accessibility \
@@ -211,6 +211,13 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
                 FWIT_BEFORE (docs/performance.md)",
         duration: "5 min",
         method: ProofMethod::BrowserStudy("load_time", "7"),
+    },
+    ValidationProof {
+        name: "comparison-speed",
+        description: "how long the page takes to show comparisons of 2 to 200 runs, beside the build in \
+                FWIT_BEFORE (docs/performance.md)",
+        duration: "5 min",
+        method: ProofMethod::BrowserStudy("comparison_speed", "7"),
     },
     ValidationProof {
         name: "chart-speed",

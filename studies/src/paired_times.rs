@@ -1,0 +1,18 @@
+//! The times of this build beside those of another one.
+
+use fwit_e2e::bench::median;
+
+/// Three cells of a Markdown table: this build's times, the other's, and their ratio. `times_ms` has
+/// the rounds of this build, and then those of the other if there is one.
+pub fn format_paired_times(times_ms: &[Vec<f64>]) -> String {
+    let describe = |times: &Vec<f64>| {
+        let low = times.iter().copied().fold(f64::INFINITY, f64::min);
+        let high = times.iter().copied().fold(0.0, f64::max);
+        format!("{:.0} ms [{low:.0}–{high:.0}]", median(times.clone()))
+    };
+    let other = times_ms.get(1).map_or("– | –".into(), |other| {
+        let ratios = times_ms[0].iter().zip(other).map(|(ours, theirs)| ours / theirs);
+        format!("{} | {:.2}", describe(other), median(ratios.collect()))
+    });
+    format!("{} | {other}", describe(&times_ms[0]))
+}
