@@ -168,7 +168,10 @@ impl LastResponse<'_, '_> {
             (status, None) => format!("HTTP {status}"),
         };
         let text = self.reply.text.as_ref();
-        let detail = match found {
+        // The server's message explains an error better than a value that its body lacks.
+        let is_error =
+            self.reply.status >= 400 && !self.request.operation.expects_status(self.reply.status);
+        let detail = match found.filter(|_| !is_error) {
             Some(value) => text
                 .into_iter()
                 .fold(redactor.clone(), Redactor::with_secrets_in)

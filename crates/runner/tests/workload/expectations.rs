@@ -49,6 +49,8 @@ fn loads_and_trials_agree_on_what_fails() {
         ("{get: /a, expect: {pointer: /n, is: 4}}", "expected /n to be 4, got HTTP 200: 3"),
         ("{get: /gone, expect: {status: 404}}", ""),
         ("{get: /broken, expect: {contains: busy}}", "HTTP 503"),
+        ("{get: /broken, expect: {pointer: /n, is: 3}}", "HTTP 503: busy"),
+        ("{get: /broken, expect: {status: 503, pointer: /n, is: 3}}", "HTTP 503: no such value"),
         ("{post: /a, expect: {status: 3xx}}", "expected a redirect (3xx), got HTTP 200"),
         ("{post: /pay, expect: {status: 302, contains: Hello}}", ""),
         ("{post: /away, expect: {status: 302}}", ""),
