@@ -200,6 +200,28 @@ fn the_short_form_runs_natively_and_leads_with_the_failing_step() {
     assert!(run.text.contains("native client · 1 thread ·"), "{run:?}");
 }
 
+/// Runs six passes of a flow whose first step is the given one, and whose second step fails.
+fn run_continuing_flow(first_step: &str, first_response: (u16, Value)) -> String {
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
+    api.respond_instead(move |request, _| match request.path.as_str() {
+        "/first" => Some(first_response.clone()),
+        _ => Some((500, json!({}))),
+    });
+    let plan = format!(
+        "url: {}\nload: {{clients: 1, passes: 6}}\nsteps: [{{{first_step}, on_failure: continue}}, {{get: /second}}]",
+        api.serve()
+    );
+    fs::write(folder.path().join("flow.yaml"), plan).unwrap();
+    run_line(folder.path(), "run flow.yaml --no-save").text
+}
+
+#[test]
+fn the_headline_does_not_deny_the_failures_of_later_steps() {
+    let text = run_continuing_flow("get: /first", (502, json!({})));
+    assert!(text.contains("failed at GET /first. There, 6 got HTTP 502."), "{text}");
+}
+
 #[test]
 fn a_capacity_search_of_a_flow_lists_its_rates_instead_of_totals() {
     let folder = TempDir::new().unwrap();

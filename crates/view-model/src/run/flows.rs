@@ -53,7 +53,9 @@ pub(super) fn describe_failed_passes(run: &RunView) -> Option<Vec<String>> {
         step_label(run, step)
     );
 
-    let of_status = common_error_status(step).map(|status| match (step.failed, is_only_step) {
+    let has_later_failures = flow.steps.iter().any(|step| step.failed_later > 0);
+    let is_only_failure = is_only_step && !has_later_failures;
+    let of_status = common_error_status(step).map(|status| match (step.failed, is_only_failure) {
         (1, _) => format!("One pass got {status} there."),
         (count, true) => {
             format!("All {} got {status}, and no other step failed.", format_integer(count))
