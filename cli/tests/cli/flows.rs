@@ -223,6 +223,14 @@ fn the_headline_does_not_deny_the_failures_of_later_steps() {
 }
 
 #[test]
+fn a_body_beyond_the_limit_cuts_off_its_pass_without_a_pause() {
+    let long = json!("x".repeat(17 << 20));
+    let text = run_continuing_flow("get: /first, expect: {contains: xx}", (200, long));
+    assert!(text.contains("an aborted request cut off 6 passes"), "{text}");
+    assert!(text.contains("at most 16 MiB") && !text.contains("failed connections"), "{text}");
+}
+
+#[test]
 fn a_capacity_search_of_a_flow_lists_its_rates_instead_of_totals() {
     let folder = TempDir::new().unwrap();
     let _api = start_shop(&folder, u32::MAX);

@@ -446,9 +446,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
 
     /// Backs off after a failed connection. Also backs off when this machine has run out of a
     /// resource, to leave it to other clients.
-    fn back_off_after_failure(&self, outcome: RequestOutcome) {
+    fn back_off_after_failure(&self, exchange: &Exchange) {
         let shared = &*self.shared;
-        let is_local_failure = outcome == RequestOutcome::Aborted;
+        let outcome = exchange.outcome;
+        // With a response, only its body was too long.
+        let is_local_failure = outcome == RequestOutcome::Aborted && exchange.reply().is_none();
         if !is_local_failure
             && !matches!(outcome, RequestOutcome::Network | RequestOutcome::Timeout)
         {
@@ -517,7 +519,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 cause: ClientPauseReason::RetryAfter { is_after_error: outcome.is_error() },
             });
         }
-        self.back_off_after_failure(outcome);
+        self.back_off_after_failure(exchange);
         if request.has_fixed_server() {
             return;
         }

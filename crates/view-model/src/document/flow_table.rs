@@ -80,7 +80,7 @@ fn describe_counting(run: &RunView) -> String {
     // Otherwise its warning says why they have ended.
     if cut_off > 0 && run.file.describe_withheld_load().is_none() {
         sentences.push(format!(
-            "{} did not finish in the measured time, which is no failure.",
+            "The end of the load or an aborted request cut off {}, which is no failure.",
             format_count_with_noun(cut_off, "pass")
         ));
     }
