@@ -114,7 +114,10 @@ fn key_css_class(key: &RunStyle) -> String {
     let shape = match key.marker() {
         MarkerShape::Circle => " key-round",
         MarkerShape::TriangleUp => " key-triangle",
-        _ => "",
+        MarkerShape::TriangleDown => " key-triangle-down",
+        MarkerShape::Diamond => " key-diamond",
+        MarkerShape::Plus | MarkerShape::Cross => " key-plus",
+        MarkerShape::Square => "",
     };
     format!("key {}{shape}", color_css_class(key.color()))
 }
@@ -541,6 +544,18 @@ fn render_empty_figure(panel: &ChartPanel) -> Markup {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn keys_of_different_markers_have_different_shapes() {
+        let style_sheet = include_str!("../../../../style/frame.css");
+        let shape_of = |line_style| {
+            let class = key_css_class(&RunStyle { line_style, ..RunStyle::default_for_index(0) });
+            let shape = class.split(' ').rfind(|name| name.starts_with("key")).unwrap().to_owned();
+            assert!(style_sheet.contains(&format!(".{shape}::before {{")), "{shape}");
+            shape
+        };
+        assert_eq!(std::collections::BTreeSet::from_iter((0..6).map(shape_of)).len(), 6);
+    }
 
     #[test]
     fn only_a_number_with_a_unit_is_kept_together() {
