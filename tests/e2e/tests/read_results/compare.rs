@@ -113,7 +113,8 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
 
     // The report has the page's numbers, and no script.
     let catch = "const make = URL.createObjectURL;
-        URL.createObjectURL = (blob) => { window.saved = blob; return make.call(URL, blob); };";
+        URL.createObjectURL = (blob) => { window.saved = blob; return make.call(URL, blob); };
+        HTMLAnchorElement.prototype.click = () => {};";
     browser.eval(catch, &[]).unwrap();
     click_button(&browser, "Save report (HTML)");
     browser.wait_for("window.saved", RUN_TIMEOUT).unwrap();
