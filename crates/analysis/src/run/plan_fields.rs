@@ -44,14 +44,6 @@ impl PlanFields {
             }
         }
     }
-
-    pub(super) fn paths(&self) -> impl Iterator<Item = &str> {
-        self.0.iter().map(|field| field.path.as_str())
-    }
-
-    pub(super) fn value_at(&self, path: &str) -> Option<&str> {
-        self.0.iter().find(|field| field.path == path).map(|field| field.value.as_str())
-    }
 }
 
 /// A field in several plans.

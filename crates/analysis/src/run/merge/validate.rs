@@ -7,7 +7,7 @@ use fwit_run_file::format::{OutcomeCounts, RunFile};
 use fwit_run_file::{RunFileError, validation};
 
 use super::{MergeError, RunPart};
-use crate::run::plan_fields::PlanFields;
+use crate::run::plan_fields::{AlignedField, PlanFields, align_fields};
 
 /// The label of fwit's version in a run's environment.
 const VERSION_ENVIRONMENT_KEY: &str = "fwit";
@@ -136,21 +136,16 @@ pub(super) fn find_plan_mismatch(found: &PlanFile, expected: &PlanFile) -> Optio
     }
     let found = fields_of(found);
     let expected = fields_of(expected);
-    let field = found
-        .paths()
-        .chain(expected.paths())
-        .find(|path| value_at(&found, path) != value_at(&expected, path))?;
-    Some(PlanMismatch {
-        field: field.into(),
-        found: value_at(&found, field).into(),
-        expected: value_at(&expected, field).into(),
+    align_fields(&[&found, &expected]).into_iter().find_map(|AlignedField { path, values }| {
+        let [found, expected] = [0, 1].map(|plan| values[plan].unwrap_or(ABSENT));
+        (found != expected).then(|| PlanMismatch {
+            field: path.into(),
+            found: found.into(),
+            expected: expected.into(),
+        })
     })
 }
 
 fn fields_of(plan: &PlanFile) -> PlanFields {
     serde_json::to_value(plan).map(|json| PlanFields::from_json(&json)).unwrap_or_default()
-}
-
-fn value_at<'a>(fields: &'a PlanFields, path: &str) -> &'a str {
-    fields.value_at(path).unwrap_or(ABSENT)
 }
