@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use fwit_e2e::{Browser, PageServer};
-use fwit_studies::format_paired_times;
+use fwit_studies::{format_paired_times, measure_alternately};
 use serde_json::json;
 
 const TIMEOUT: Duration = Duration::from_secs(600);
@@ -134,14 +134,11 @@ fn main() -> Result<()> {
 
 /// Returns the cells of the times and their ratio.
 fn measure_case(pages: &[MeasuredPage], case: &ComparisonCase, rounds: usize) -> Result<String> {
-    let mut times = vec![Vec::new(); pages.len()];
+    let measure_ms = |build: usize, round| pages[build].measure_ms(case, round);
+    let mut times = measure_alternately(pages.len(), rounds + 1, measure_ms)?;
     // The browser compiles the code in the first round.
-    for round in 0..=rounds {
-        // The builds take turns at being first.
-        for build in (0..pages.len()).map(|index| (index + round) % pages.len()) {
-            let time = pages[build].measure_ms(case, round)?;
-            times[build].extend((round > 0).then_some(time));
-        }
+    for of_build in &mut times {
+        of_build.remove(0);
     }
     Ok(format_paired_times(&times))
 }

@@ -18,7 +18,7 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use fwit_analysis::run::link::{LinkOptions, encode_run_link};
 use fwit_e2e::{Browser, PageServer};
-use fwit_studies::format_paired_times;
+use fwit_studies::{format_paired_times, measure_alternately};
 use fwit_test_support::simulated;
 use http::{HeaderValue, Response, StatusCode, header};
 use http_body_util::Full;
@@ -52,16 +52,12 @@ fn main() -> Result<()> {
 }
 
 fn print_row(page: &BenchmarkedPage, network: &NetworkProfile, rounds: usize) -> Result<()> {
-    let mut times = vec![Vec::new(); page.urls.len()];
     let mut kilobytes = vec![String::new(); page.urls.len()];
-    for round in 0..rounds {
-        // The builds take turns at being first.
-        for build in (0..page.urls.len()).map(|index| (index + round) % page.urls.len()) {
-            let load = measure_load(&page.urls[build], page.ready_condition, network)?;
-            times[build].push(load.ready_after_ms);
-            kilobytes[build] = format!("{:.0}", load.received_bytes / 1000.0);
-        }
-    }
+    let times = measure_alternately(page.urls.len(), rounds, |build, _| {
+        let load = measure_load(&page.urls[build], page.ready_condition, network)?;
+        kilobytes[build] = format!("{:.0}", load.received_bytes / 1000.0);
+        Ok(load.ready_after_ms)
+    })?;
     println!("| {} | {} | {} |", page.name, kilobytes.join(" / "), format_paired_times(&times));
     Ok(())
 }
