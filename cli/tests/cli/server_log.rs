@@ -207,8 +207,13 @@ impl Case {
             load.iter().filter(|entry| entry.status.is_none()).count() as u64
         };
         let opened = server.connections.load(Ordering::Relaxed);
+        // A request that is dropped after an idle time looks like the server's idle timeout.
+        let may_shorten_reuse = is_closing
+            || load.iter().any(|entry| {
+                entry.status.is_none() && entry.idle_time >= Duration::from_millis(50)
+            });
         assert!(
-            is_closing || self.connections.is_none_or(|limit| opened <= limit + ended),
+            may_shorten_reuse || self.connections.is_none_or(|limit| opened <= limit + ended),
             "{opened} connections: {context}"
         );
     }
@@ -222,9 +227,10 @@ impl Case {
         let is_refused = self.is_http2 && self.behavior == Behavior::ClosesBeforeWork;
         for (index, entry) in load.iter().enumerate() {
             let is_sent_again = load[index + 1..].iter().any(|later| later.target == entry.target);
-            let is_idle_read = !self.is_write && entry.idle_time >= Duration::from_millis(50);
+            let is_read_on_reused_connection = !self.is_write && !self.is_http2 && entry.is_reused;
             assert!(
-                !is_sent_again || entry.status.is_none() && (is_refused || is_idle_read),
+                !is_sent_again
+                    || entry.status.is_none() && (is_refused || is_read_on_reused_connection),
                 "{entry:?}: {context}"
             );
         }

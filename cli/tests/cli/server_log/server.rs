@@ -51,6 +51,7 @@ pub struct LogEntry {
     pub duration: Duration,
     /// How long its connection had been idle.
     pub idle_time: Duration,
+    pub is_reused: bool,
 }
 
 pub struct LoggingServer {
@@ -149,12 +150,18 @@ impl LoggingServer {
         let is_load = target.starts_with("/load/") && !target.contains("moved");
         let idle_time =
             std::mem::replace(&mut *connection.last_active.lock().unwrap(), arrived).elapsed();
+        let served = connection.requests.fetch_add(1, Ordering::Relaxed) + 1;
         let index = {
             let mut log = self.log.lock().unwrap();
-            log.push(LogEntry { target, status: None, duration: Duration::ZERO, idle_time });
+            log.push(LogEntry {
+                target,
+                status: None,
+                duration: Duration::ZERO,
+                idle_time,
+                is_reused: served > 1,
+            });
             log.len() - 1
         };
-        let served = connection.requests.fetch_add(1, Ordering::Relaxed) + 1;
         self.connections.fetch_add(u64::from(served == 1), Ordering::Relaxed);
         let _body = request.into_body().collect().await;
         let behavior = match self.behavior {
