@@ -8,72 +8,104 @@ use brotli_decompressor::DecompressorWriter;
 use flate2::write::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
 use fwit_engine::environment::{MAX_BODY_BYTES, TransportError};
 
-use crate::headers::{ResponseHead, ascii_text};
+use crate::headers::{ContentCoding, ResponseHead};
+
+/// As in curl. Each needs a decoder's memory.
+const MAX_CODINGS: usize = 5;
 
 /// Decodes the text of a response while it arrives.
 pub(crate) struct BodyTextReader {
     memory: BodyMemoryBudget,
-    encoding: String,
+    /// The last is the one that this reader decodes.
+    codings: Vec<ContentCoding>,
     /// `None` before the first byte, and for a text that did not fit.
     decoder: Option<ContentDecoder>,
+    /// Gets the decoded bytes, if they have further codings.
+    inner: Option<Box<BodyTextReader>>,
     exceeded_limit: Option<ExceededBodyLimit>,
 }
 
 impl BodyTextReader {
     /// The text of a response with these headers.
     pub(crate) fn new(head: &ResponseHead<'_>, memory: &BodyMemoryBudget) -> BodyTextReader {
-        let encoding = head
-            .values("content-encoding")
-            .filter_map(|value| Some(ascii_text(value)?.trim().to_ascii_lowercase()))
-            .reduce(|list, next| format!("{list},{next}"))
-            .unwrap_or_default();
-        BodyTextReader { memory: memory.clone(), encoding, decoder: None, exceeded_limit: None }
+        let codings = head.values("content-encoding").flat_map(ContentCoding::list);
+        BodyTextReader::with_codings(codings.take(MAX_CODINGS + 1).collect(), memory)
+    }
+
+    fn with_codings(codings: Vec<ContentCoding>, memory: &BodyMemoryBudget) -> BodyTextReader {
+        let further = codings.split_last().map(|(_, rest)| rest).filter(|rest| !rest.is_empty());
+        let inner = further.map(|rest| Box::new(BodyTextReader::with_codings(rest.into(), memory)));
+        BodyTextReader {
+            memory: memory.clone(),
+            codings,
+            decoder: None,
+            inner,
+            exceeded_limit: None,
+        }
     }
 
     /// Adds the next bytes of the body.
     pub(crate) fn push_chunk(&mut self, data: &[u8]) -> Result<(), TransportError> {
-        if self.exceeded_limit.is_some() || data.is_empty() {
+        if self.exceeded_limit().is_some() || data.is_empty() {
             return Ok(());
         }
-        if self.decoder.is_none() {
-            self.decoder = ContentDecoder::new(&self.encoding, data, &self.memory);
+        if self.codings.len() > MAX_CODINGS {
+            let message = format!("the body has more than {MAX_CODINGS} content encodings");
+            return Err(TransportError::Network(message));
         }
-        let Some(decoder) = &mut self.decoder else {
-            return Err(TransportError::Network(format!(
-                "the body is encoded as “{}”",
-                self.encoding
-            )));
-        };
+        let coding = self.codings.last().copied();
+        let decoder =
+            self.decoder.get_or_insert_with(|| ContentDecoder::new(coding, data, &self.memory));
         let pushed = decoder.decode_chunk(data);
         self.handle_decode_result(pushed)
     }
 
     /// Ends the body. Afterwards, [`BodyTextReader::take_decoded`] returns the rest.
     pub(crate) fn finish(&mut self) -> Result<(), TransportError> {
+        if self.exceeded_limit().is_some() {
+            return Ok(());
+        }
         let ended = self.decoder.as_mut().map_or(Ok(()), ContentDecoder::finish);
-        self.handle_decode_result(ended)
+        self.handle_decode_result(ended)?;
+        match &mut self.inner {
+            Some(inner) if self.exceeded_limit.is_none() => inner.finish(),
+            _ => Ok(()),
+        }
     }
 
     fn handle_decode_result(&mut self, result: io::Result<()>) -> Result<(), TransportError> {
-        let Err(error) = result else { return Ok(()) };
+        let Err(error) = result else { return self.pass_to_inner() };
         self.exceeded_limit = self.decoder.as_mut().and_then(ContentDecoder::exceeded_limit);
         if self.exceeded_limit.is_none() {
+            let coding = self.codings.last().map_or("text", |coding| coding.name());
             return Err(TransportError::Network(format!(
-                "the body is not valid {}: {error}",
-                self.encoding
+                "the body is not valid {coding}: {error}"
             )));
         }
         self.decoder = None;
         Ok(())
     }
 
+    fn pass_to_inner(&mut self) -> Result<(), TransportError> {
+        let (Some(inner), Some(decoder)) = (&mut self.inner, &mut self.decoder) else {
+            return Ok(());
+        };
+        let output = decoder.output_buffer_mut();
+        inner.push_chunk(output.bytes())?;
+        output.clear();
+        Ok(())
+    }
+
     /// The limit that truncated the text, if any.
     pub(crate) fn exceeded_limit(&self) -> Option<ExceededBodyLimit> {
-        self.exceeded_limit
+        self.exceeded_limit.or_else(|| self.inner.as_ref()?.exceeded_limit())
     }
 
     /// The bytes that were decoded since the last call.
     pub(crate) fn take_decoded(&mut self) -> DecodedBytes {
+        if let Some(inner) = &mut self.inner {
+            return inner.take_decoded();
+        }
         let mut buffer = BudgetedBuffer::new(&self.memory);
         if let Some(decoder) = &mut self.decoder {
             std::mem::swap(decoder.output_buffer_mut(), &mut buffer);
@@ -217,23 +249,27 @@ enum ContentDecoder {
 }
 
 impl ContentDecoder {
-    /// A decoder for a body that begins with these bytes. `None` if the encoding is unknown.
-    fn new(encoding: &str, first: &[u8], memory: &BodyMemoryBudget) -> Option<ContentDecoder> {
+    /// A decoder for a body that begins with these bytes.
+    fn new(
+        coding: Option<ContentCoding>,
+        first: &[u8],
+        memory: &BodyMemoryBudget,
+    ) -> ContentDecoder {
+        use ContentCoding::{Brotli, Deflate, Gzip, Zstd};
         let buffer = BudgetedBuffer::new(memory);
         // A zlib header begins with method 8 (deflate), and a window of at most 32 KiB (RFC 1950).
         let has_header = first.first().is_some_and(|byte| byte & 0x8f == 8);
-        Some(match encoding {
-            "" | "identity" => ContentDecoder::Plain(buffer),
-            "gzip" | "x-gzip" => ContentDecoder::Gzip(Box::new(MultiGzDecoder::new(buffer))),
-            "deflate" if has_header => ContentDecoder::Zlib(Box::new(ZlibDecoder::new(buffer))),
-            "deflate" => ContentDecoder::Deflate(Box::new(DeflateDecoder::new(buffer))),
-            "br" => ContentDecoder::Brotli(Box::new(DecompressorWriter::new(
+        match coding {
+            None => ContentDecoder::Plain(buffer),
+            Some(Gzip) => ContentDecoder::Gzip(Box::new(MultiGzDecoder::new(buffer))),
+            Some(Deflate) if has_header => ContentDecoder::Zlib(Box::new(ZlibDecoder::new(buffer))),
+            Some(Deflate) => ContentDecoder::Deflate(Box::new(DeflateDecoder::new(buffer))),
+            Some(Brotli) => ContentDecoder::Brotli(Box::new(DecompressorWriter::new(
                 buffer,
                 DECODER_BUFFER_BYTES,
             ))),
-            "zstd" => ContentDecoder::Zstd(buffer, BudgetedBuffer::new(memory)),
-            _ => return None,
-        })
+            Some(Zstd) => ContentDecoder::Zstd(buffer, BudgetedBuffer::new(memory)),
+        }
     }
 
     fn decode_chunk(&mut self, data: &[u8]) -> io::Result<()> {
@@ -301,26 +337,30 @@ mod tests {
 
     /// “data data data …”, 1,000 times.
     fn compressed_sample(encoding: &str) -> Vec<u8> {
-        let plain = "data ".repeat(1_000);
+        let names = encoding.split(", ");
+        names.fold("data ".repeat(1_000).into(), |bytes, name| compress(name, bytes))
+    }
+
+    fn compress(encoding: &str, plain: Vec<u8>) -> Vec<u8> {
         let level = flate2::Compression::fast();
         match encoding {
             "gzip" => {
                 let mut encoder = flate2::write::GzEncoder::new(Vec::new(), level);
-                encoder.write_all(plain.as_bytes()).unwrap();
+                encoder.write_all(&plain).unwrap();
                 encoder.finish().unwrap()
             }
             "deflate" => {
                 let mut encoder = flate2::write::ZlibEncoder::new(Vec::new(), level);
-                encoder.write_all(plain.as_bytes()).unwrap();
+                encoder.write_all(&plain).unwrap();
                 encoder.finish().unwrap()
             }
             "zstd" => {
                 let level = ruzstd::encoding::CompressionLevel::Fastest;
-                ruzstd::encoding::compress_to_vec(plain.as_bytes(), level)
+                ruzstd::encoding::compress_to_vec(&plain[..], level)
             }
             // Made with `brotli`, because there is no encoder here.
             "br" => BROTLI_SAMPLE.to_vec(),
-            _ => plain.into_bytes(),
+            _ => plain,
         }
     }
 
@@ -329,7 +369,16 @@ mod tests {
 
     #[test]
     fn decodes_every_browser_encoding_in_any_chunk_size() {
-        for encoding in ["identity", "gzip", "deflate", "br", "zstd"] {
+        for encoding in [
+            "identity",
+            "gzip",
+            "deflate",
+            "br",
+            "zstd",
+            "UTF-8",
+            "gzip, gzip",
+            "br, zstd, identity, deflate",
+        ] {
             for size in [1, 7, 100_000] {
                 let memory = BodyMemoryBudget::default();
                 let mut text = reader_for_encoding(encoding, &memory);
@@ -347,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_name_the_broken_or_unknown_encoding() {
+    fn errors_name_the_broken_encoding() {
         let memory = BodyMemoryBudget::default();
         for encoding in ["gzip", "br", "zstd"] {
             let mut text = reader_for_encoding(encoding, &memory);
@@ -355,14 +404,8 @@ mod tests {
             let cut = text.push_chunk(&all[..all.len() - 6]).and_then(|()| text.finish());
             assert!(cut.unwrap_err().message().unmasked().contains(encoding), "{encoding}");
         }
-        assert!(
-            reader_for_encoding("pack200", &memory)
-                .push_chunk(b"x")
-                .unwrap_err()
-                .message()
-                .unmasked()
-                .contains("pack200")
-        );
+        let pushed = reader_for_encoding("br, br, br, br, br, br", &memory).push_chunk(b"x");
+        assert!(pushed.unwrap_err().message().unmasked().contains("more than 5"));
         // A response without a body may have the header, too.
         assert_eq!(reader_for_encoding("gzip", &memory).finish(), Ok(()));
     }

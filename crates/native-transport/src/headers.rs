@@ -41,6 +41,37 @@ pub(crate) fn ascii_text(value: &[u8]) -> Option<&str> {
     str::from_utf8(value).ok().filter(|text| text.is_ascii())
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ContentCoding {
+    Gzip,
+    Deflate,
+    Brotli,
+    Zstd,
+}
+
+impl ContentCoding {
+    /// Those in a value of `Content-Encoding`, in the order in which they were applied. As in a
+    /// browser, an unknown name such as `UTF-8` stands for no coding.
+    pub fn list(value: &[u8]) -> impl Iterator<Item = ContentCoding> {
+        use ContentCoding::{Brotli, Deflate, Gzip, Zstd};
+        value.split(|byte| *byte == b',').map(<[u8]>::trim_ascii).filter_map(|name| {
+            let is_named =
+                |coding: &ContentCoding| name.eq_ignore_ascii_case(coding.name().as_bytes());
+            let alias = || name.eq_ignore_ascii_case(b"x-gzip").then_some(Gzip);
+            [Gzip, Deflate, Brotli, Zstd].into_iter().find(is_named).or_else(alias)
+        })
+    }
+
+    pub fn name(self) -> &'static str {
+        match self {
+            ContentCoding::Gzip => "gzip",
+            ContentCoding::Deflate => "deflate",
+            ContentCoding::Brotli => "br",
+            ContentCoding::Zstd => "zstd",
+        }
+    }
+}
+
 /// The headers that are read from every response. One pass over a response's few headers costs less
 /// than looking up each name.
 #[derive(Debug, Default)]
@@ -65,8 +96,7 @@ impl<'a> ResponseHeaders<'a> {
             } else if name.eq_ignore_ascii_case("server-timing") {
                 found.server_time = found.server_time.max(text().and_then(longest_server_timing));
             } else if name.eq_ignore_ascii_case("content-encoding") {
-                found.is_compressed |=
-                    !value.is_empty() && !value.eq_ignore_ascii_case(b"identity");
+                found.is_compressed |= ContentCoding::list(value).next().is_some();
             } else if name.eq_ignore_ascii_case("x-served-by") {
                 found.served_by = found.served_by.or_else(text);
             }

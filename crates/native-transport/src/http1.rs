@@ -1,5 +1,6 @@
 //! An HTTP/1.1 connection. It has no task: the request that uses it writes and reads the socket.
 
+mod lenient_head;
 mod response_reader;
 #[cfg(test)]
 mod tests;
@@ -35,6 +36,7 @@ pub(crate) struct Http1Connection<S = Box<dyn SocketStream>> {
     written: usize,
     /// A request was not sent to its end.
     is_broken: bool,
+    has_received: bool,
     kind: RequestKind,
     reader: ResponseReader,
 }
@@ -53,6 +55,7 @@ impl<S: SocketStream> Http1Connection<S> {
             output: Vec::new(),
             written: 0,
             is_broken: false,
+            has_received: false,
             kind: RequestKind::Ordinary,
             reader: ResponseReader::new(),
         }
@@ -66,6 +69,7 @@ impl<S: SocketStream> Http1Connection<S> {
             _ => RequestKind::Ordinary,
         };
         self.written = 0;
+        self.has_received = false;
         self.output.clear();
         self.write([method, " ", target[0], target[1], " HTTP/1.1\r\n"].map(str::as_bytes));
     }
@@ -119,6 +123,11 @@ impl<S: SocketStream> Http1Connection<S> {
         Ok(range.await?.map(|range| self.reader.bytes_at(range)))
     }
 
+    /// Whether any byte has arrived since the last request began.
+    pub fn has_received(&self) -> bool {
+        self.has_received
+    }
+
     /// Whether the last exchange has left it fit for another one.
     pub fn is_reusable(&self) -> bool {
         self.reader.is_reusable() && !self.is_broken
@@ -141,6 +150,7 @@ impl<S: SocketStream> Http1Connection<S> {
         let mut space = ReadBuf::new(self.reader.free_space());
         ready!(Pin::new(&mut self.socket).poll_read(context, &mut space))?;
         let count = space.filled().len();
+        self.has_received |= count > 0;
         self.reader.add_received(count);
         Poll::Ready(Ok(()))
     }

@@ -1,18 +1,18 @@
 //! Finds the head and the body of HTTP/1.1 responses in the bytes of a connection (RFC 9112). It
-//! does no I/O, and httparse does the parsing.
+//! does no I/O, and httparse parses the heads that follow the grammar.
 
 use std::mem::MaybeUninit;
 use std::ops::Range;
 
 use httparse::{ParserConfig, Status};
 
+use super::lenient_head::LenientHead;
 use crate::headers::ResponseHead;
 
 const INITIAL_BUFFER_BYTES: usize = 4 * 1024;
 /// A head must fit, and curl accepts 300 KiB of headers.
 const MAX_BUFFER_BYTES: usize = 320 * 1024;
 const MAX_HEADERS: usize = 2_000;
-const MAX_TRAILERS: usize = 100;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum ResponseError {
@@ -22,6 +22,10 @@ pub(crate) enum ResponseError {
     CutOff,
     #[error("the response is not valid HTTP/1.1: {0}")]
     Syntax(#[from] httparse::Error),
+    #[error("the response's headers are not valid: {0}")]
+    Header(httparse::Error),
+    #[error("the response's Content-Length or Transfer-Encoding is not a well-formed line")]
+    AmbiguousFraming,
     #[error("the response has more than 320 KiB of headers")]
     TooLarge,
     #[error("the response has an invalid Content-Length, or several different ones")]
@@ -130,16 +134,32 @@ impl ResponseReader {
                 input,
                 &mut headers,
             );
-            let Status::Complete(length) = parsed? else {
-                return self.check_more_may_follow().map(|()| None);
+            let (lenient, lenient_headers);
+            let (length, status, is_http11, headers) = match parsed {
+                Ok(Status::Complete(length)) => {
+                    let status = response.code.unwrap_or_default();
+                    (length, status, response.version == Some(1), &*response.headers)
+                }
+                Ok(Status::Partial) => return self.check_more_may_follow().map(|()| None),
+                Err(error @ httparse::Error::TooManyHeaders) => {
+                    return Err(ResponseError::Header(error));
+                }
+                Err(_) => {
+                    let Some(head) = LenientHead::parse(input)? else {
+                        return self.check_more_may_follow().map(|()| None);
+                    };
+                    lenient = head;
+                    lenient_headers = lenient.headers();
+                    (lenient.length, lenient.status, lenient.is_http11, &*lenient_headers)
+                }
             };
             self.unread.start += length;
-            let status = response.code.filter(|code| *code >= 100);
-            let status = status.ok_or(httparse::Error::Status)?;
+            if status < 100 {
+                return Err(httparse::Error::Status.into());
+            }
             if status >= 200 || status == 101 {
-                let head = ResponseHead { status, headers: response.headers };
-                (self.position, self.keeps_alive) =
-                    find_framing(&head, response.version == Some(1), kind)?;
+                let head = ResponseHead { status, headers };
+                (self.position, self.keeps_alive) = find_framing(&head, is_http11, kind)?;
                 return Ok(Some(inspect(&head)));
             }
         }
@@ -157,7 +177,7 @@ impl ResponseReader {
                 _ if input.is_empty() => None,
                 Position::ChunkSize => parse_chunk_size(input)?,
                 Position::Chunk(0) => parse_chunk_end(input)?,
-                Position::Trailers => parse_trailers(input)?,
+                Position::Trailers => parse_trailer(input),
                 _ => return Ok(BodyPart::Data(self.take_data())),
             };
             let Some((length, next)) = parsed else {
@@ -190,29 +210,39 @@ impl ResponseReader {
 /// How many bytes an element has, and what follows it. `None` if it is incomplete.
 type Parsed = Result<Option<(usize, Position)>, ResponseError>;
 
+/// The first line with its end, which may be a bare line feed, as in curl and Chromium.
+fn first_line(input: &[u8]) -> Option<&[u8]> {
+    Some(&input[..=input.iter().position(|byte| *byte == b'\n')?])
+}
+
 fn parse_chunk_size(input: &[u8]) -> Parsed {
-    // httparse takes a line without digits for the last chunk.
-    let parsed = httparse::parse_chunk_size(input).ok().filter(|_| input[0].is_ascii_hexdigit());
-    Ok(match parsed.ok_or(ResponseError::Chunk)? {
-        Status::Partial => None,
-        Status::Complete((length, 0)) => Some((length, Position::Trailers)),
-        Status::Complete((length, size)) => Some((length, Position::Chunk(size))),
-    })
+    if !input[0].is_ascii_hexdigit() {
+        return Err(ResponseError::Chunk);
+    }
+    let Some(line) = first_line(input) else { return Ok(None) };
+    let before_extensions = line.split(|byte| *byte == b';').next().unwrap_or_default();
+    let digits = str::from_utf8(before_extensions.trim_ascii_end()).ok();
+    let size = digits.and_then(|digits| u64::from_str_radix(digits, 16).ok());
+    let next = match size.ok_or(ResponseError::Chunk)? {
+        0 => Position::Trailers,
+        size => Position::Chunk(size),
+    };
+    Ok(Some((line.len(), next)))
 }
 
 fn parse_chunk_end(input: &[u8]) -> Parsed {
     match input {
         [b'\r', b'\n', ..] => Ok(Some((2, Position::ChunkSize))),
+        [b'\n', ..] => Ok(Some((1, Position::ChunkSize))),
         [b'\r'] => Ok(None),
         _ => Err(ResponseError::Chunk),
     }
 }
 
-fn parse_trailers(input: &[u8]) -> Parsed {
-    Ok(match httparse::parse_headers(input, &mut [httparse::EMPTY_HEADER; MAX_TRAILERS])? {
-        Status::Partial => None,
-        Status::Complete((length, _)) => Some((length, END)),
-    })
+/// Skips one line, because nothing reads trailers.
+fn parse_trailer(input: &[u8]) -> Option<(usize, Position)> {
+    let line = first_line(input)?;
+    Some((line.len(), if matches!(line, b"\n" | b"\r\n") { END } else { Position::Trailers }))
 }
 
 /// How the body ends, and whether the connection stays open (RFC 9112, 6.3 and 9.3).
@@ -228,7 +258,8 @@ fn find_framing(
         if header.name.eq_ignore_ascii_case("content-length") {
             items.for_each(|item| length = length.and_then(|known| merge_length(known, item)));
         } else if header.name.eq_ignore_ascii_case("transfer-encoding") {
-            is_chunked = items.next_back().map(|item| item.eq_ignore_ascii_case(b"chunked"));
+            let last = items.rfind(|item| !item.eq_ignore_ascii_case(b"identity"));
+            is_chunked = last.map(|item| item.eq_ignore_ascii_case(b"chunked")).or(is_chunked);
         } else if header.name.eq_ignore_ascii_case("connection") {
             for item in items {
                 closes |= item.eq_ignore_ascii_case(b"close");

@@ -1,6 +1,9 @@
-//! Compares the connection with hyper's, which gets the same bytes in the same parts.
+//! Compares the connection with hyper's, which gets the same bytes in the same parts, and with curl
+//! where hyper is stricter than curl and Chromium.
 
 use std::collections::VecDeque;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::process::Command;
 use std::task::Waker;
 
 use bytes::Bytes;
@@ -192,7 +195,6 @@ fn framed_body() -> impl Strategy<Value = (&'static str, &'static str)> {
             "5\r\nhello\r\n0\r\n\r\nmore",
             "4\r\nhello\r\n0\r\n\r\n",
             "5\r\nhello\r\n\r\n\r\n",
-            "5\nhello\n0\n\n",
             "x\r\nhello\r\n0\r\n\r\n",
             "10000000000000000\r\nhello",
         ][..],
@@ -203,7 +205,7 @@ fn framed_body() -> impl Strategy<Value = (&'static str, &'static str)> {
 fn response() -> impl Strategy<Value = String> {
     let informational =
         select(&["", "", "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 \r\nLink: </a>\r\n\r\n"][..]);
-    let version = prop_oneof![8 => Just("HTTP/1.1"), 2 => Just("HTTP/1.0"), 1 => Just("HTTP/2")];
+    let version = prop_oneof![8 => Just("HTTP/1.1"), 2 => Just("HTTP/1.0"), 1 => Just("HTTP/4")];
     let status = prop_oneof![
         3 => Just("200 OK"),
         2 => select(&["204 No Content", "304 ", "404", "101 Switching", "999 é", "099 X", "20 OK"][..]),
@@ -216,8 +218,6 @@ fn response() -> impl Strategy<Value = String> {
             "Connection: keep-alive\r\nConnection: Close\r\n",
             "Set-Cookie: a=1\r\nEmpty:\r\nset-cookie: \t b=é \r\n",
             "Bare: line feed\n",
-            "Folded: a\r\n b\r\n",
-            "Space : a\r\n",
         ][..],
     );
     (informational, version, status, header, framed_body()).prop_map(
@@ -267,6 +267,105 @@ fn agrees_with_hyper_on_large_heads_and_bodies() {
             let parts = Vec::from_iter(response.as_bytes().chunks(size));
             assert_eq!(assert_same("GET", &parts, true) != Outcome::Fails, is_valid);
         }
+    }
+}
+
+/// The status and the body that curl reads. `None` if it refuses the response, and an error if it
+/// is not installed.
+fn outcome_with_curl(response: &str) -> io::Result<Option<String>> {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let curl = Command::new("curl")
+        .args(["--disable", "--silent", "--noproxy", "*", "--write-out", " %{http_code}"])
+        .arg(format!("http://{}", listener.local_addr().unwrap()))
+        .stdout(std::process::Stdio::piped())
+        .spawn()?;
+    let (mut socket, _) = listener.accept().unwrap();
+    BufReader::new(&socket).lines().find(|line| line.as_ref().unwrap().is_empty());
+    socket.write_all(response.as_bytes()).unwrap();
+    drop(socket);
+    let output = curl.wait_with_output().unwrap();
+    Ok(output.status.success().then(|| String::from_utf8(output.stdout).unwrap()))
+}
+
+/// The outcome, which must not depend on how the response is split.
+fn outcome_at_any_cut(response: &str) -> Outcome {
+    let outcomes = (0..response.len()).map(|cut| {
+        let (first, rest) = response.as_bytes().split_at(cut);
+        outcome_with_fwit("GET", ScriptedSocket::new(&[first, rest], false))
+    });
+    let same = |a, b| {
+        assert_eq!(a, b, "{response:?}");
+        a
+    };
+    outcomes.reduce(same).unwrap()
+}
+
+/// Chromium 156 and curl 7.88 read all of these. Later versions of curl refuse a few.
+#[test]
+fn agrees_with_curl_on_malformed_responses() {
+    let heads = [
+        "HTTP/1.1  200  OK",
+        "HTTP/1.1 200\tOK",
+        "HTTP/1.1 200OK",
+        "HTTP/1.1 200 O\x01K",
+        "http/1.1 200 OK",
+        "HTTP/2 200",
+        "HTTP/1.1 200 OK\r\nFolded: a\r\n b",
+        "HTTP/1.1 200 OK\r\nSpace : a",
+        "HTTP/1.1 200 OK\r\nTwo words: a\r\né: b\r\n: c",
+        "HTTP/1.1 200 OK\r\nControl: a\x01b",
+        "HTTP/1.1 200 OK\r\nReturn: a\rb\r",
+    ];
+    let bodies = [
+        "chunked\r\n\r\n2\nhe\n3;a\nllo\n0\n\n",
+        "chunked\r\n\r\n5\r\nhello\r\n0\r\nSpace : a\r\n\r\n",
+        "chunked, identity\r\n\r\n5\r\nhello\r\n0\r\n\r\n",
+    ];
+    let responses = Vec::from_iter(
+        (heads.iter().map(|head| format!("{head}\r\nContent-Length: 5\r\n\r\nhello")))
+            .chain(bodies.map(|body| format!("HTTP/1.1 200 OK\r\nTransfer-Encoding: {body}"))),
+    );
+    let mut refused_by_curl = 0;
+    for response in &responses {
+        let Outcome::Ends { status, body, is_reusable: true, .. } = outcome_at_any_cut(response)
+        else {
+            panic!("{response:?}")
+        };
+        let read = format!("{} {status}", body.escape_ascii());
+        assert_eq!(read, "hello 200", "{response:?}");
+        match outcome_with_curl(response) {
+            Ok(Some(expected)) => assert_eq!(read, expected, "{response:?}"),
+            Ok(None) => refused_by_curl += 1,
+            Err(error) => {
+                assert!(std::env::var_os("CI").is_none(), "the test needs curl: {error}");
+                eprintln!("SKIPPED: a comparison with curl, because it is not installed");
+            }
+        }
+    }
+    assert!(refused_by_curl < responses.len() / 2, "{refused_by_curl}");
+}
+
+#[test]
+fn a_folded_header_has_one_value() {
+    let response = "HTTP/1.1 204 \r\nA: 1;\r\n\t 2\r\nB :\r\n 3\r\n\r\n";
+    let Outcome::Ends { headers, .. } = outcome_at_any_cut(response) else { panic!() };
+    assert_eq!(headers, [("a".into(), b"1; 2".into()), ("b".into(), b"3".into())]);
+}
+
+/// curl and Chromium find different bodies in these, or one of them refuses.
+#[test]
+fn ambiguous_framing_is_refused() {
+    for head in [
+        "HTTP/1.1 200 OK\r\nContent-Length : 3",
+        "HTTP/1.1 200 OK\r\nContent-Length:\r\n 3",
+        "HTTP/1.1 200 OK\r\nContent-Length: 3\x01",
+        "HTTP/1.1 200 OK\r\nA: b\rContent-Length: 3",
+        "HTTP/1.1 200 OK\r\nA : b\r\nContent-Length: 3\r\nContent-Length: 4",
+        "HTTP/1.1 200 OK\r\nTransfer-Encoding : chunked",
+        "HTTP/1.0 200 OK\r\nTransfer-Encoding: chunked",
+    ] {
+        let response = format!("{head}\r\n\r\n5\r\nhello\r\n0\r\n\r\n");
+        assert_eq!(outcome_at_any_cut(&response), Outcome::Fails, "{head:?}");
     }
 }
 
