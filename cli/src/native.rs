@@ -9,7 +9,7 @@ use anyhow::Result;
 use fwit_engine::environment::FaultInjector;
 use fwit_gateway::tls::{self, ClientCertificate};
 use fwit_native_transport::clock::NativeClock;
-use fwit_native_transport::open_file_limit::raise_and_get_connection_limit;
+use fwit_native_transport::open_file_limit::OpenFileBudget;
 use fwit_native_transport::options::{ConnectionOptions, HttpVersionChoice, Proxy};
 use fwit_native_transport::transport::{CertificateAdvice, NativeTransport, NativeTransportConfig};
 use fwit_plan::data::{PROXY_AUTHORIZATION, RunInputs, SuppliedCookies, SuppliedInputs};
@@ -56,6 +56,7 @@ impl NativeClientConfig {
         browser_flags: &BrowserFlags,
     ) -> Result<NativeClientConfig> {
         let threads = flags.threads.map_or_else(default_extra_thread_count, |threads| threads - 1);
+        let open_files = OpenFileBudget::raise_limit(threads);
         let client_certificate = flags.network.certificate.load()?;
         let network = NativeTransportConfig {
             clock: NativeClock::start(),
@@ -63,8 +64,8 @@ impl NativeClientConfig {
             options: flags.network.connection.to_options()?,
             certificate_advice: Some(Arc::new(RejectionAdvice(client_certificate.clone()))),
             max_connections_per_address: flags.connections,
-            max_total_connections: raise_and_get_connection_limit(threads),
-            threads,
+            max_total_connections: open_files.connections,
+            threads: open_files.sender_threads,
             secret_headers: browser_flags.data.from_target.secret_headers.clone(),
             fault_injector: None,
             request_log: None,
@@ -129,7 +130,7 @@ impl NativeClientConfig {
     }
 
     /// # Errors
-    /// When the cluster uses https, and there is no certificate to trust.
+    /// When the cluster uses https and there is no certificate to trust, or a thread does not start.
     pub fn transport_for(&self, cluster: &ClusterConfig) -> Result<NativeTransport> {
         self.transport_with_cookies(cluster, None)
     }
@@ -146,7 +147,7 @@ impl NativeClientConfig {
         if cluster.allowed_api_key_origins().iter().any(BaseUrl::is_secure) {
             network.tls = Some(self.tls_config()?);
         }
-        Ok(NativeTransport::new(cluster, &network))
+        Ok(NativeTransport::new(cluster, &network)?)
     }
 
     pub fn tls_config(&self) -> Result<Arc<ClientConfig>> {

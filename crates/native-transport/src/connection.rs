@@ -67,7 +67,10 @@ impl HttpConnection {
         match self {
             HttpConnection::Http1(connection) => {
                 write_http1_request(connection, outgoing).map_err(SendFailure::invalid_request)?;
-                Ok((connection.read_head(inspect).await?, ResponseBody::Http1))
+                match connection.read_head(inspect).await {
+                    Ok(inspected) => Ok((inspected, ResponseBody::Http1)),
+                    Err(error) => Err(http1_failure(&error, connection.has_received())),
+                }
             }
             // Boxed, so that its state is not copied for requests over HTTP/1.1.
             HttpConnection::Http2(connection) => {
@@ -84,9 +87,10 @@ impl HttpConnection {
     ) -> Result<Option<&'a [u8]>, TransportError> {
         match (self, body) {
             (_, ResponseBody::Http2(body)) => body.next_chunk().await,
-            (HttpConnection::Http1(connection), ResponseBody::Http1) => {
-                connection.next_chunk().await.map_err(|error| SendFailure::from(error).error)
-            }
+            (HttpConnection::Http1(connection), ResponseBody::Http1) => connection
+                .next_chunk()
+                .await
+                .map_err(|error| TransportError::Network(error.to_string())),
             (HttpConnection::Http2(_), ResponseBody::Http1) => Ok(None),
         }
     }
@@ -115,14 +119,13 @@ fn write_http1_request(
     Ok(())
 }
 
-impl From<Http1Error> for SendFailure {
-    fn from(error: Http1Error) -> SendFailure {
-        let was_sent = !matches!(error, Http1Error::NotSent(_));
-        SendFailure {
-            error: TransportError::Network(error.to_string()),
-            was_sent,
-            has_responded: matches!(error, Http1Error::Response(it) if it.follows_status_line()),
-            processing: if was_sent { Processing::Possible } else { Processing::Postponed },
-        }
+fn http1_failure(error: &Http1Error, has_received: bool) -> SendFailure {
+    let was_sent = !matches!(error, Http1Error::NotSent(_));
+    SendFailure {
+        error: TransportError::Network(error.to_string()),
+        was_sent,
+        has_responded: matches!(error, Http1Error::Response(it) if it.follows_status_line()),
+        is_unanswered_close: was_sent && !has_received,
+        processing: if was_sent { Processing::Possible } else { Processing::Postponed },
     }
 }

@@ -103,6 +103,7 @@ impl Http2Connection {
             error: http2_transport_error(&error),
             was_sent: false,
             has_responded: false,
+            is_unanswered_close: false,
             processing: Processing::Postponed,
         })?;
         if !body.is_empty() {
@@ -114,6 +115,7 @@ impl Http2Connection {
             error: http2_transport_error(&error),
             was_sent: true,
             has_responded: false,
+            is_unanswered_close: error.is_io(),
             processing: self.classify_failure(&error, is_first),
         })?;
         let headers = Vec::from_iter(response.headers().iter().map(|(name, value)| {

@@ -21,6 +21,7 @@ use url::{Origin, Position, Url};
 
 use crate::body::{BodyTextReader, BudgetedBuffer, DecodedBytes, ExceededBodyLimit};
 use crate::connection::{HttpConnection, ResponseBody};
+use crate::connection_reuse::{IdleState, is_within_round_trip};
 use crate::headers::{ResponseHead, ResponseHeaders};
 use crate::options::HttpVersionChoice;
 use crate::origin::{Grant, OriginEndpoint, StreamLease, acquire_stream};
@@ -33,11 +34,9 @@ const MAX_REFUSALS: u32 = 3;
 /// How often it is sent again in total. A server that closes a shared connection after a few requests
 /// postpones all of its other streams.
 const MAX_RESENDS: u32 = 100;
-/// A server closes only a connection that has been idle for this long because it is idle.
-const MIN_IDLE_TIME: Micros = Micros(50_000);
-/// Such a close has crossed the request, so it arrives within a round trip and this time. A later
-/// one means that the server has dropped the request.
-const MAX_CLOSE_DELAY: Micros = Micros(100_000);
+
+const CROSSED_WRITE_MESSAGE: &str = "the server closed a kept-alive connection just as this write \
+    was sent on it. fwit never sends a write twice";
 
 const MAX_REDIRECTS: usize = 5;
 
@@ -142,7 +141,7 @@ impl ThreadHttpClient {
         // A body that was not read to its end leaves the connection unusable.
         if !completed.reply.too_long {
             if lease.stream.is_none() && !outgoing.is_single_use && lease.connection.is_reusable() {
-                origin.idle.push(lease.connection, response_end, keep_alive_timeout);
+                origin.idle.push(lease.connection, response_end, status, keep_alive_timeout);
             }
             if let Some(mut text) = text {
                 completed.set_text(&mut text)?;
@@ -191,32 +190,21 @@ impl ThreadHttpClient {
         Box::pin(self.handle_redirects(call, origin, completed)).await
     }
 
-    /// What a failed attempt means for sending the request again. A read that has crossed the close
-    /// of an idle connection counts as refused.
-    fn classify_failure(
+    /// Whether the server was already closing this reused connection when the request was sent.
+    /// After a later close, it has dropped the request.
+    fn has_crossed_close(
         &self,
         origin: &OriginEndpoint,
-        outgoing: &OutgoingRequest<'_>,
         lease: &LeasedConnection,
-        failure: &SendFailure,
         sent_at: Micros,
-    ) -> Processing {
-        // A new connection that fails at once would fail again.
-        if !failure.was_sent && lease.connect_time.is_some() {
-            return if lease.stream.is_some() { Processing::Refused } else { Processing::Possible };
-        }
-        let has_crossed_close = outgoing.request.safe
-            && lease.idle_since.is_some_and(|since| sent_at.since(since) >= MIN_IDLE_TIME)
-            && self.settings.clock.now().since(sent_at)
-                <= origin.last_connect_time() + MAX_CLOSE_DELAY;
-        match failure.processing {
-            Processing::Possible if has_crossed_close => Processing::Refused,
-            processing => processing,
-        }
+    ) -> bool {
+        let waited = self.settings.clock.now().since(sent_at);
+        lease.is_reused() && is_within_round_trip(waited, origin.last_connect_time())
+            || lease.idle.is_some_and(|idle| origin.reuse_policy.expects_close(idle))
     }
 
     /// Sends a request, and waits for the first byte of the response. It is sent again only if the
-    /// server did not process it. Any other failure is the server's.
+    /// server did not process it, or if it is a read that has crossed a close.
     async fn send_until_first_byte(
         &self,
         origin: &Rc<OriginEndpoint>,
@@ -228,6 +216,7 @@ impl ThreadHttpClient {
         let mut first_sent_at = None;
         let mut queue_time = Micros::ZERO;
         let mut ticket = None;
+        let mut is_resend = false;
         // The runtime then has noticed which connections are closed. And the requests of all clients
         // are written in a row, which wakes a server less often.
         tokio::task::yield_now().await;
@@ -250,10 +239,17 @@ impl ThreadHttpClient {
             if first_sent_at.is_none() {
                 queue_time += lease.queue_time;
             }
+            // Counted only now, because there may have been no connection for it.
+            if is_resend {
+                self.settings.own_requests.retries.fetch_add(1, Ordering::Relaxed);
+            }
 
             let failure = match lease.connection.send(outgoing, inspect).await {
                 Ok((head, body)) => {
                     origin.record_response(&lease.connection);
+                    if let Some(idle) = lease.idle {
+                        origin.reuse_policy.record_response(idle);
+                    }
                     let sent_at = first_sent_at.unwrap_or(sent_at);
                     return Ok(UnreadResponse { head, body, lease, sent_at, queue_time });
                 }
@@ -265,15 +261,28 @@ impl ThreadHttpClient {
 
             lease.record_end();
             // The server had closed the idle connection already, so this was no attempt.
-            if !failure.was_sent && lease.idle_since.is_some() {
+            if !failure.was_sent && lease.idle.is_some() {
                 continue;
             }
-            let processing = self.classify_failure(origin, outgoing, &lease, &failure, sent_at);
+            let mut processing = failure.processing;
+            if failure.is_unanswered_close && self.has_crossed_close(origin, &lease, sent_at) {
+                if let Some(idle) = lease.idle {
+                    origin.reuse_policy.record_close(idle);
+                }
+                if !outgoing.request.safe {
+                    return Err(TransportError::Network(CROSSED_WRITE_MESSAGE.into()));
+                }
+                processing = Processing::CrossedClose;
+            } else if !failure.was_sent && lease.connect_time.is_some() {
+                // A new connection that fails at once would fail again.
+                processing =
+                    if lease.stream.is_some() { Processing::Refused } else { Processing::Possible };
+            }
             if !budget.try_spend(processing) {
                 return Err(self.explain_failure(origin, failure));
             }
-            if failure.was_sent {
-                self.settings.own_requests.retries.fetch_add(1, Ordering::Relaxed);
+            is_resend = failure.was_sent;
+            if is_resend {
                 first_sent_at.get_or_insert(sent_at);
             }
         }
@@ -447,9 +456,13 @@ impl ThreadHttpClient {
 async fn take_idle_connection(origin: &OriginEndpoint, now: Micros) -> Option<LeasedConnection> {
     loop {
         let mut idle = origin.idle.pop()?;
-        if !idle.is_expired(now) && idle.connection.is_ready().await {
-            let idle_since = Some(idle.since);
-            return Some(LeasedConnection { idle_since, ..LeasedConnection::new(idle.connection) });
+        let state = idle.state_at(now);
+        let is_allowed = !idle.is_expired(now) && origin.reuse_policy.allows(state);
+        if is_allowed && idle.connection.is_ready().await {
+            return Some(LeasedConnection {
+                idle: Some(state),
+                ..LeasedConnection::new(idle.connection)
+            });
         }
     }
 }
@@ -468,6 +481,7 @@ fn check_proxy_error(origin: &OriginEndpoint, status: u16) -> Result<(), Transpo
 struct ResendBudget {
     resends: u32,
     refusals: u32,
+    has_crossed_close: bool,
 }
 
 impl ResendBudget {
@@ -475,6 +489,8 @@ impl ResendBudget {
     fn try_spend(&mut self, processing: Processing) -> bool {
         match processing {
             Processing::Possible | Processing::Impossible => return false,
+            Processing::CrossedClose if self.has_crossed_close => return false,
+            Processing::CrossedClose => self.has_crossed_close = true,
             Processing::Refused => self.refusals += 1,
             Processing::Postponed => {}
         }
@@ -624,8 +640,8 @@ struct LeasedConnection {
     connect_time: Option<Micros>,
     /// How long the request waited for a free stream.
     queue_time: Micros,
-    /// When its last request ended, if it was idle.
-    idle_since: Option<Micros>,
+    /// Set if it was idle.
+    idle: Option<IdleState>,
     /// Set if other requests share it.
     stream: Option<Box<StreamLease>>,
 }
@@ -636,9 +652,13 @@ impl LeasedConnection {
             connection,
             connect_time: None,
             queue_time: Micros::ZERO,
-            idle_since: None,
+            idle: None,
             stream: None,
         }
+    }
+
+    fn is_reused(&self) -> bool {
+        self.idle.is_some() || self.stream.as_ref().is_some_and(|stream| stream.is_reused())
     }
 
     /// Records that the server has ended the request, so the connection is not silent.

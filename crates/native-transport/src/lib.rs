@@ -15,6 +15,7 @@ mod body;
 mod byte_stream;
 pub mod clock;
 mod connection;
+mod connection_reuse;
 pub mod cpu_usage;
 pub mod events;
 mod headers;

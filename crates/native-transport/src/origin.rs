@@ -3,6 +3,7 @@
 use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use fwit_engine::environment::TransportError;
@@ -15,6 +16,7 @@ use tokio::time::timeout;
 
 use crate::address::OriginAddress;
 use crate::connection::HttpConnection;
+use crate::connection_reuse::{IdleState, ReusePolicy, usable_idle_time};
 use crate::headers::build_request_headers;
 use crate::http2::Http2Connection;
 use crate::settings::HttpClientSettings;
@@ -24,6 +26,7 @@ use crate::settings::HttpClientSettings;
 pub(crate) struct OriginEndpoint {
     pub(crate) address: OriginAddress,
     pub(crate) idle: IdleConnections,
+    pub(crate) reuse_policy: Arc<ReusePolicy>,
     shared: SharedConnections,
     headers: HeaderCache,
     last_connect_time: Cell<Micros>,
@@ -37,8 +40,10 @@ impl OriginEndpoint {
         base: &str,
         settings: Rc<HttpClientSettings>,
     ) -> Result<OriginEndpoint, TransportError> {
+        let address = OriginAddress::new(base, settings)?;
         Ok(OriginEndpoint {
-            address: OriginAddress::new(base, settings)?,
+            reuse_policy: address.settings.reuse_policies.for_origin(&address.root),
+            address,
             headers: HeaderCache::default(),
             idle: IdleConnections::default(),
             shared: SharedConnections::default(),
@@ -96,14 +101,12 @@ impl OriginEndpoint {
     }
 }
 
-/// A connection is not used in the last second before the node closes it.
-const KEEP_ALIVE_MARGIN: Micros = Micros(1_000_000);
-
 /// An open connection without a request.
 #[derive(Debug)]
 pub(crate) struct IdleConnection {
     pub(crate) connection: HttpConnection,
-    pub(crate) since: Micros,
+    since: Micros,
+    last_status: u16,
     /// [`Micros::MAX`] unless the node has said when it will close it.
     expires_at: Micros,
 }
@@ -111,6 +114,10 @@ pub(crate) struct IdleConnection {
 impl IdleConnection {
     pub(crate) fn is_expired(&self, now: Micros) -> bool {
         now >= self.expires_at
+    }
+
+    pub(crate) fn state_at(&self, now: Micros) -> IdleState {
+        IdleState { idle_time: now.since(self.since), status: self.last_status }
     }
 }
 
@@ -124,12 +131,12 @@ impl IdleConnections {
         &self,
         connection: HttpConnection,
         since: Micros,
+        last_status: u16,
         keep_alive_timeout: Option<Micros>,
     ) {
-        let expires_at = keep_alive_timeout.map_or(Micros::MAX, |timeout| {
-            since + timeout - KEEP_ALIVE_MARGIN.min(Micros(timeout.0 / 2))
-        });
-        self.0.borrow_mut().push(IdleConnection { connection, since, expires_at });
+        let expires_at =
+            keep_alive_timeout.map_or(Micros::MAX, |timeout| since + usable_idle_time(timeout));
+        self.0.borrow_mut().push(IdleConnection { connection, since, last_status, expires_at });
     }
 
     pub(crate) fn pop(&self) -> Option<IdleConnection> {
@@ -410,6 +417,11 @@ impl StreamLease {
         let ended_before = slot.ended.get();
         let is_first = others == 0 && ended_before == 0;
         StreamLease { origin, slot, since: Instant::now(), ended_before, is_first }
+    }
+
+    /// Whether an earlier request has ended on the connection.
+    pub fn is_reused(&self) -> bool {
+        self.ended_before > 0
     }
 
     fn is_sharing(&self) -> bool {

@@ -73,6 +73,8 @@ pub(crate) struct SendFailure {
     pub was_sent: bool,
     /// The server has sent a valid status line, so it speaks the request's protocol.
     pub has_responded: bool,
+    /// The connection has ended before any byte of a response.
+    pub is_unanswered_close: bool,
     pub processing: Processing,
 }
 
@@ -84,6 +86,8 @@ pub(crate) enum Processing {
     Refused,
     /// It has closed the connection after other requests, as servers do routinely.
     Postponed,
+    /// Probably not, and it is a read: the server was closing the connection as it was sent.
+    CrossedClose,
     /// It can't be written as HTTP.
     Impossible,
 }
@@ -94,6 +98,7 @@ impl SendFailure {
             error,
             was_sent: false,
             has_responded: false,
+            is_unanswered_close: false,
             processing: Processing::Impossible,
         }
     }

@@ -7,18 +7,22 @@ use std::collections::BTreeMap;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::thread;
+use std::{io, thread};
 
 use futures_util::future::{Either, select};
 use fwit_engine::environment::{RedirectMode, ResponseProgress, TransportError, TransportRequest};
 use fwit_plan::protocol::{HttpMethod, HttpStatusSet, ProtocolRequest, RequestHeaders};
-use tokio::runtime::Builder;
+use tokio::runtime::{Builder, Runtime};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 use tokio::task::{LocalSet, spawn_local};
 
 use crate::http_client::{CompletedResponse, ThreadHttpClient};
 use crate::settings::HttpClientSettings;
+
+#[derive(Debug, thiserror::Error)]
+#[error("this machine can't start another thread to send requests: {0}. Use fewer with --threads")]
+pub struct ThreadStartError(io::Error);
 
 /// The threads. Each has its own connections.
 #[derive(Debug)]
@@ -76,26 +80,30 @@ impl Drop for ProgressGuard<'_> {
 }
 
 impl SenderThreadPool {
-    /// Starts up to `count` threads. `None` if there are none.
+    /// Starts `count` threads. `None` if that is 0.
     pub(crate) fn spawn_threads(
         count: usize,
         settings: &HttpClientSettings,
-    ) -> Option<SenderThreadPool> {
+    ) -> Result<Option<SenderThreadPool>, ThreadStartError> {
         let start = |index: usize| {
             let (jobs, received) = unbounded_channel();
             // The later threads get the remainder, so that the shares add up to the limit.
             let share = |limit: u32| (limit + index as u32) / count as u32;
             let connection_limit = settings.connection_limit.map(share);
             let settings = HttpClientSettings { connection_limit, ..settings.clone() };
-            thread::Builder::new().spawn(move || run_sender_thread(received, settings)).ok()?;
-            Some(SenderThread { jobs, share: connection_limit.map_or(1, u64::from) })
+            // Built here, so that nothing is left to fail once the thread runs.
+            let runtime = Builder::new_current_thread().enable_all().build()?;
+            thread::Builder::new()
+                .spawn(move || run_sender_thread(&runtime, received, settings))?;
+            Ok(SenderThread { jobs, share: connection_limit.map_or(1, u64::from) })
         };
-        let threads: Vec<_> = (0..count).map_while(start).collect();
-        (!threads.is_empty()).then(|| SenderThreadPool {
+        let threads: Vec<_> =
+            (0..count).map(start).collect::<io::Result<_>>().map_err(ThreadStartError)?;
+        Ok((!threads.is_empty()).then(|| SenderThreadPool {
             threads,
             in_flight: RefCell::default(),
             headers: RefCell::default(),
-        })
+        }))
     }
 
     fn in_flight_counts(&self, base_url: &str) -> Rc<InFlightCounts> {
@@ -136,7 +144,8 @@ impl SenderThreadPool {
         &self,
         call: &TransportRequest<'_>,
     ) -> Result<Box<CompletedResponse>, TransportError> {
-        let ended = || TransportError::Network("the thread that sends requests has ended".into());
+        let ended =
+            || TransportError::LocalResource("fwit's thread that sends requests has ended".into());
         let (request, base) = (call.request, call.base);
         let (response_sender, response) = oneshot::channel();
         let progress = ProgressGuard { shared: Arc::default(), call };
@@ -178,10 +187,12 @@ struct RequestJob {
 }
 
 /// Sends the requests that it receives, until the channel is closed.
-fn run_sender_thread(mut jobs: UnboundedReceiver<RequestJob>, settings: HttpClientSettings) {
-    // Without a runtime the jobs are dropped, and their senders get an error.
-    let Ok(runtime) = Builder::new_current_thread().enable_all().build() else { return };
-    LocalSet::new().block_on(&runtime, async move {
+fn run_sender_thread(
+    runtime: &Runtime,
+    mut jobs: UnboundedReceiver<RequestJob>,
+    settings: HttpClientSettings,
+) {
+    LocalSet::new().block_on(runtime, async move {
         let inner = Rc::new(ThreadHttpClient::new(settings));
         while let Some(job) = jobs.recv().await {
             spawn_local(execute_request_job(inner.clone(), job));

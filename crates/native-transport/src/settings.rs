@@ -9,6 +9,7 @@ use rustls::ClientConfig;
 
 use crate::body::BodyMemoryBudget;
 use crate::clock::NativeClock;
+use crate::connection_reuse::ReusePolicies;
 use crate::options::ConnectionOptions;
 use crate::stream_limits::StreamLimits;
 
@@ -36,6 +37,7 @@ pub(crate) struct HttpClientSettings {
     pub(crate) connection_limit: Option<u32>,
     /// Only filled with a limit of connections.
     pub(crate) stream_limits: StreamLimits,
+    pub(crate) reuse_policies: ReusePolicies,
     /// Names and values of the headers that carry the API key and other credentials.
     pub(crate) credentials: Vec<(String, String)>,
     /// Name of the header in which nodes name the leader.

@@ -19,11 +19,13 @@ use rustls::client::Resumption;
 
 use crate::body::BodyMemoryBudget;
 use crate::clock::NativeClock;
+use crate::connection_reuse::ReusePolicies;
 use crate::events::NativeEventStream;
 use crate::http_client::ThreadHttpClient;
 use crate::options::{ConnectionOptions, HttpVersionChoice};
 use crate::resource_exhaustion::ExhaustedResource;
 use crate::sender_threads::SenderThreadPool;
+pub use crate::sender_threads::ThreadStartError;
 pub use crate::settings::CertificateAdvice;
 use crate::settings::HttpClientSettings;
 use crate::stream_limits::StreamLimits;
@@ -83,7 +85,13 @@ impl NativeTransportConfig {
 
 impl NativeTransport {
     /// A transport for requests to this cluster.
-    pub fn new(cluster: &ClusterConfig, config: &NativeTransportConfig) -> NativeTransport {
+    ///
+    /// # Errors
+    /// This machine can't start all of the threads.
+    pub fn new(
+        cluster: &ClusterConfig,
+        config: &NativeTransportConfig,
+    ) -> Result<NativeTransport, ThreadStartError> {
         let protocol = &cluster.protocol;
         let settings = HttpClientSettings {
             clock: config.clock,
@@ -95,6 +103,7 @@ impl NativeTransport {
             memory: BodyMemoryBudget::default(),
             own_requests: Arc::default(),
             stream_limits: StreamLimits::default(),
+            reuse_policies: ReusePolicies::default(),
             connection_limit: config.max_connections_per_address,
             credentials: config.secret_headers.0.clone(),
             leader_hint_header: protocol.leader_hint_header().map(ToOwned::to_owned),
@@ -103,20 +112,20 @@ impl NativeTransport {
             allowed_origins: cluster.allowed_api_key_origins(),
         };
         let threads =
-            SenderThreadPool::spawn_threads(config.sender_thread_count(), &settings).map(Rc::new);
+            SenderThreadPool::spawn_threads(config.sender_thread_count(), &settings)?.map(Rc::new);
         let limits = ConcurrencyLimits {
             per_address: config
                 .max_connections_per_address
                 .unwrap_or(ConcurrencyLimits::UNBOUNDED.per_address),
             total: config.max_total_connections.unwrap_or(ConcurrencyLimits::UNBOUNDED.total),
         };
-        NativeTransport {
+        Ok(NativeTransport {
             inner: Rc::new(ThreadHttpClient::new(settings)),
             threads,
             limits,
             fault_injector: config.fault_injector.clone(),
             request_log: config.request_log.clone(),
-        }
+        })
     }
 }
 

@@ -2,15 +2,19 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod common;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use common::single_node_transport;
 use faulty_server::{FaultyServerState, ServerFault, start_faulty_server};
+use futures_util::future::join_all;
 use fwit_engine::environment::Transport as _;
 use fwit_engine::environment::{TransportError, TransportResponse};
 use fwit_native_transport::transport::NativeTransport;
 use fwit_plan::protocol::{HttpMethod, ProtocolRequest};
 use fwit_test_support::faulty_server;
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::{TcpListener, TcpStream};
 use tokio::task::LocalSet;
 
 async fn get_test_item(
@@ -112,28 +116,112 @@ async fn connection_closed_while_idle_causes_no_error() {
     }
 }
 
+/// A server that does what the path says. Returns its URL, and each request's line with the number
+/// of its connection.
+async fn start_scripted_server() -> (String, Arc<Mutex<Vec<String>>>) {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    let log = Arc::<Mutex<Vec<String>>>::default();
+    let seen = log.clone();
+    tokio::spawn(async move {
+        for connection in 0.. {
+            let socket = listener.accept().await.unwrap().0;
+            tokio::spawn(serve_script(socket, connection, seen.clone()));
+        }
+    });
+    (url, log)
+}
+
+async fn serve_script(socket: TcpStream, connection: u32, log: Arc<Mutex<Vec<String>>>) {
+    let mut lines = BufReader::new(socket).lines();
+    let mut is_reused = false;
+    while let Ok(Some(line)) = lines.next_line().await {
+        while !lines.next_line().await.unwrap().unwrap().is_empty() {}
+        let request = line.trim_end_matches(" HTTP/1.1");
+        log.lock().unwrap().push(format!("{connection} {request}"));
+        let socket = lines.get_mut();
+        let status = match request.split_once('/').unwrap().1 {
+            "drop" => return,
+            "crossed" if is_reused => return,
+            "late" if is_reused => return tokio::time::sleep(LATE_CLOSE).await,
+            "begun" => return socket.write_all(b"HTTP/1.1 100 \r\n\r\n").await.unwrap(),
+            "error" => 500,
+            _ => 200,
+        };
+        let response = format!("HTTP/1.1 {status} \r\nContent-Length: 0\r\n\r\n");
+        socket.write_all(response.as_bytes()).await.unwrap();
+        is_reused = true;
+    }
+}
+
+/// Far more than a round trip.
+const LATE_CLOSE: Duration = Duration::from_millis(800);
+
+/// Sends requests such as `GET /a`, and pauses for each `idle`. Returns the statuses and errors, the
+/// server's log, and the number of retries.
+async fn run_script(script: &str) -> (String, String, u64) {
+    let (node, log) = start_scripted_server().await;
+    let transport = single_node_transport(&node, 0);
+    let mut outcomes = Vec::new();
+    for step in script.split(", ") {
+        let Some((method, path)) = step.split_once(' ') else {
+            tokio::time::sleep(Duration::from_millis(200)).await;
+            continue;
+        };
+        let safe = method == "GET";
+        let method = if safe { HttpMethod::Get } else { HttpMethod::Post };
+        let request = ProtocolRequest { method, safe, ..ProtocolRequest::get(path) };
+        outcomes.push(match common::send_request(&transport, &node, &request, false).await {
+            Ok(reply) => reply.status.to_string(),
+            Err(error) if error.message().unmasked().contains("kept-alive") => "crossed".into(),
+            Err(_) => "failed".into(),
+        });
+    }
+    let log = log.lock().unwrap().join(", ");
+    (outcomes.join(" "), log, transport.own_requests().retries)
+}
+
+/// A stall of this machine can make one prompt close look late, so the script gets a few attempts.
+async fn assert_script((script, outcomes, log, retries): (&str, &str, &str, u64)) {
+    let mut results = Vec::new();
+    while results.last() != Some(&(outcomes.into(), log.into(), retries)) {
+        assert!(results.len() < 3, "{script}: {results:#?}");
+        results.push(run_script(script).await);
+    }
+}
+
 #[tokio::test]
-async fn a_dropped_request_is_sent_again_only_if_it_is_a_read_after_an_idle_time() {
-    run_with_and_without_threads(ServerFault::DropSecondRequest, async |transport, node, seen| {
-        let (mut reads_failed, mut writes_failed) = (0, 0);
-        for _ in 0..20 {
-            reads_failed += u64::from(get_test_item(transport, node).await.is_err());
-        }
-        assert!(reads_failed > 0, "a busy connection was not idle");
-        let retries = transport.own_requests().retries;
-        for _ in 0..8 {
-            tokio::time::sleep(Duration::from_millis(60)).await;
-            writes_failed += u64::from(put_test_item(transport, node, "a").await.is_err());
-        }
-        assert!(writes_failed > 0 && FaultyServerState::read_counter(&seen.writes) <= 8);
-        assert_eq!(transport.own_requests().retries, retries, "no write came twice");
-        for _ in 0..8 {
-            tokio::time::sleep(Duration::from_millis(60)).await;
-            let _response = get_test_item(transport, node).await;
-        }
-        assert!(transport.own_requests().retries > retries);
-    })
-    .await;
+async fn only_a_read_that_has_crossed_a_close_is_sent_again() {
+    let cases = [
+        ("GET /, GET /crossed", "200 200", "0 GET /, 0 GET /crossed, 1 GET /crossed", 1),
+        ("GET /, GET /drop", "200 failed", "0 GET /, 0 GET /drop, 1 GET /drop", 1),
+        ("GET /drop", "failed", "0 GET /drop", 0),
+        ("GET /, GET /late", "200 failed", "0 GET /, 0 GET /late", 0),
+        ("GET /, GET /begun", "200 failed", "0 GET /, 0 GET /begun", 0),
+        ("GET /, POST /crossed", "200 crossed", "0 GET /, 0 POST /crossed", 0),
+        ("GET /, POST /late", "200 failed", "0 GET /, 0 POST /late", 0),
+        ("GET /error, GET /late", "500 200", "0 GET /error, 0 GET /late, 1 GET /late", 1),
+    ];
+    join_all(cases.map(assert_script)).await;
+}
+
+#[tokio::test]
+async fn a_connection_like_one_that_the_server_has_closed_is_not_reused() {
+    let cases = [
+        (
+            "GET /, idle, POST /crossed, GET /, idle, POST /crossed",
+            "200 crossed 200 200",
+            "0 GET /, 0 POST /crossed, 1 GET /, 2 POST /crossed",
+            0,
+        ),
+        (
+            "GET /error, POST /crossed, GET /error, POST /, GET /",
+            "500 crossed 500 200 200",
+            "0 GET /error, 0 POST /crossed, 1 GET /error, 2 POST /, 2 GET /",
+            0,
+        ),
+    ];
+    join_all(cases.map(assert_script)).await;
 }
 
 #[tokio::test]

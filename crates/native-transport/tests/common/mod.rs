@@ -36,7 +36,7 @@ pub fn single_node_transport_with_tls(
         fault_injector: None,
         request_log: None,
     };
-    NativeTransport::new(&cluster, &network)
+    NativeTransport::new(&cluster, &network).unwrap()
 }
 
 pub async fn send_request(
