@@ -27,7 +27,11 @@ impl std::fmt::Debug for CookieJar {
 
 #[cfg(not(target_arch = "wasm32"))]
 mod native {
+    use std::ops::RangeInclusive;
+    use std::str::FromStr;
+
     use cookie_store::{CookieStore, RawCookie};
+    use time::{Date, Month, OffsetDateTime, Time};
     use url::Url;
 
     /// Browsers keep 180 cookies of 4 KiB for each site.
@@ -44,7 +48,7 @@ mod native {
 
         /// The value of the header `Cookie` in a request to this URL, without the names in `left_out`.
         pub fn header_for(&self, url: &str, left_out: &[&str]) -> Option<String> {
-            let url = Url::parse(url).ok()?;
+            let url = parse_request_url(url)?;
             let mut cookies = self.0.matches(&url);
             cookies.retain(|cookie| !left_out.contains(&cookie.name()));
             // Servers use the first of two cookies with the same name.
@@ -58,7 +62,8 @@ mod native {
         /// value, unless the jar is full or the header is invalid.
         pub fn store(&mut self, url: &str, header: &str) -> Option<(String, String)> {
             let url = Url::parse(url).ok()?;
-            let cookie = RawCookie::parse(with_dates_in_gmt(header)).ok()?;
+            let mut cookie = RawCookie::parse(header).ok()?;
+            cookie.set_expires(find_expiry(header));
             let is_new = || self.0.iter_any().all(|known| known.name() != cookie.name());
             let count = self.0.iter_any().count();
             // A known name may come with another path, so it has a limit too.
@@ -83,20 +88,97 @@ mod native {
         }
     }
 
-    /// Browsers ignore the time zone of `Expires`, but the parser accepts only `GMT`.
-    fn with_dates_in_gmt(header: &str) -> String {
-        let parts = header.split(';').enumerate().map(|(index, part)| {
-            let date = [" UTC", " +0000", " -0000"]
-                .iter()
-                .find_map(|zone| part.trim_end().strip_suffix(zone));
-            date.filter(|_| index > 0).map_or(part.into(), |date| format!("{date} GMT"))
-        });
-        Vec::from_iter(parts).join(";")
+    /// Browsers and curl send `Secure` cookies to all names under `localhost`. The store knows only
+    /// `localhost` itself.
+    fn parse_request_url(url: &str) -> Option<Url> {
+        let mut url = Url::parse(url).ok()?;
+        if url.domain().is_some_and(|name| name.ends_with(".localhost")) {
+            url.set_scheme("https").ok()?;
+        }
+        Some(url)
+    }
+
+    /// The last valid `Expires` of a `Set-Cookie` header. The cookie's parser knows only four formats.
+    fn find_expiry(header: &str) -> Option<OffsetDateTime> {
+        let attributes = header.split(';').skip(1).filter_map(|part| part.split_once('='));
+        let dates = attributes.filter(|(name, _)| name.trim().eq_ignore_ascii_case("expires"));
+        dates.filter_map(|(_, date)| parse_cookie_date(date)).last()
+    }
+
+    const MONTHS: [&str; 12] =
+        ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
+
+    /// RFC 6265, 5.1.1: the first token of each form counts, and a time zone is ignored.
+    fn parse_cookie_date(text: &str) -> Option<OffsetDateTime> {
+        let (mut time, mut day, mut month, mut year) = (None, None, None, None);
+        for token in text.split(|c: char| !c.is_ascii_alphanumeric() && c != ':') {
+            if time.is_none()
+                && let Some(found) = parse_time(token)
+            {
+                time = Some(found);
+            } else if day.is_none()
+                && let Some(found) = leading_number(token, 1..=2)
+            {
+                day = Some(found);
+            } else if month.is_none()
+                && let Some(found) = parse_month(token)
+            {
+                month = Some(found);
+            } else if year.is_none() {
+                year = leading_number::<i32>(token, 2..=4);
+            }
+        }
+        let year = match year? {
+            short @ 0..=69 => short + 2000,
+            short @ 70..=99 => short + 1900,
+            year => year,
+        };
+        Some(Date::from_calendar_date(year, month?, day?).ok()?.with_time(time?).assume_utc())
+    }
+
+    fn parse_time(token: &str) -> Option<Time> {
+        let mut fields = token.split(':').map(|field| leading_number(field, 1..=2));
+        Time::from_hms(fields.next()??, fields.next()??, fields.next()??).ok()
+    }
+
+    fn parse_month(token: &str) -> Option<Month> {
+        let start = token.get(..3)?;
+        let (number, _) =
+            (1_u8..).zip(MONTHS).find(|(_, name)| start.eq_ignore_ascii_case(name))?;
+        Month::try_from(number).ok()
+    }
+
+    fn leading_number<T: FromStr>(token: &str, digit_count: RangeInclusive<usize>) -> Option<T> {
+        let digits = token.split(|c: char| !c.is_ascii_digit()).next()?;
+        digits.parse().ok().filter(|_| digit_count.contains(&digits.len()))
     }
 
     #[cfg(test)]
     mod tests {
         use super::*;
+
+        #[test]
+        fn dates_are_read_as_in_a_browser() {
+            for (date, expected) in [
+                ("Thu, 1 Jan 1970 00:00:10 GMT", Some(10)),
+                ("Thursday, 01-Jan-70 0:1:0 +0100", Some(60)),
+                ("Fri Jan  2 00:00:00 1970", Some(86_400)),
+                ("09 September 01 01:46:40", Some(1_000_000_000)),
+                ("31 Feb 2030 00:00:00", None),
+                ("1 Jan 1970", None),
+                ("0", None),
+            ] {
+                let expiry = find_expiry(&format!("a=1; expires={date}; Path=/"));
+                assert_eq!(expiry.map(OffsetDateTime::unix_timestamp), expected, "{date}");
+            }
+        }
+
+        #[test]
+        fn a_name_under_localhost_gets_secure_cookies() {
+            let mut jar = CookieJar::default();
+            jar.store("http://shop.localhost:81/", "a=1; Secure");
+            assert_eq!(jar.header_for("http://shop.localhost:81/", &[]).unwrap(), "a=1");
+        }
 
         #[test]
         fn cookies_follow_their_path_domain_and_expiry() {
@@ -110,7 +192,7 @@ mod native {
                 "e=6; Path=/",
                 "e=; Path=/; Max-Age=0",
                 "f=8; Path=/; Expires=Thu, 01 Jan 1970 00:00:00 UTC",
-                "g=9; Expires=Thu, 01 Jan 1970 00:00:00 -0000; Path=/",
+                "g=9; Expires=Thu, 1 Jan 1970 00:00:00 -0000; Path=/",
             ] {
                 jar.store("http://shop.test/admin/login", header);
             }
