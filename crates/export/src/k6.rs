@@ -283,8 +283,8 @@ fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
         operation.deleted_by = None;
         operation.cleanup = None;
         operation.local = false;
-        let graphql_rule = operation.graphql_error_rule();
-        operation.response_rules.extend(graphql_rule);
+        let graphql_rules = operation.graphql_error_rules();
+        operation.response_rules.extend(graphql_rules);
         if operation.request.has_untyped_json(&file.headers) {
             operation.request.content_type = Some("application/json".into());
         }

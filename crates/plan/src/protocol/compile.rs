@@ -545,7 +545,8 @@ impl ProtocolCompiler {
         let rules_at = format!("{field_path}.answers");
         let mut rules = self.compile_response_rules(&rules_at, &spec.response_rules);
         rules.extend_from_slice(shared_rules);
-        rules.extend(spec.graphql_error_rule().and_then(|rule| ResponseRule::compile(&rule).ok()));
+        let graphql_rules = spec.graphql_error_rules();
+        rules.extend(graphql_rules.iter().filter_map(|rule| ResponseRule::compile(rule).ok()));
         let captures: Vec<&CaptureSpec> =
             spec.key_from.iter().chain(spec.capture.values()).collect();
         let expectation = self.with_context(self.operation_context(spec), |compiler| {

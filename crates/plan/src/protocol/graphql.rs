@@ -1,24 +1,58 @@
-//! Recognizes GraphQL requests, whose queries are reads and whose errors come with status 200.
+//! Recognizes GraphQL requests, whose queries are reads and whose errors come with a status 2xx.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::encoding::percent_decode;
 use super::file::{BodyConditionSpec, OperationSpec, RequestSpec, ResponseRuleSpec};
 use super::path_parts::{query_of, strip_query};
+use super::template::parse_repetition;
+use crate::json::parse_json;
 
-/// The text of its query or mutation.
-fn find_document(request: &RequestSpec) -> Option<String> {
-    let text = match &request.body {
-        Some(Value::String(text)) => match crate::json::parse_json::<Value>(text.as_bytes()) {
-            Ok(json) => json.get("query")?.as_str()?.to_owned(),
-            Err(_) => request.contains("application/graphql").then(|| text.clone())?,
-        },
-        Some(json) => json.get("query")?.as_str()?.to_owned(),
-        None => {
-            let mut pairs = query_of(&request.path).split('&');
-            percent_decode(&pairs.find_map(|pair| pair.strip_prefix("query="))?.replace('+', " "))
-        }
+/// The parameters of one call (GraphQL over HTTP) as an object, or a list of them for a batch.
+fn read_parameters(request: &RequestSpec) -> Value {
+    let upload = request.multipart.iter().find(|part| part.name == "operations");
+    match (&request.body, upload) {
+        (Some(Value::String(text)), _) => parse_json(text.as_bytes()).unwrap_or_else(|_| {
+            if request.contains("application/graphql") {
+                Map::from_iter([("query".into(), text.as_str().into())]).into()
+            } else {
+                parse_form(text)
+            }
+        }),
+        (Some(json), _) => json.clone(),
+        (None, Some(part)) => parse_json(part.value.as_bytes()).unwrap_or_default(),
+        (None, None) => parse_form(query_of(&request.path)),
+    }
+}
+
+fn parse_form(text: &str) -> Value {
+    let pairs = text.split('&').filter_map(|pair| pair.split_once('='));
+    let decode = |value: &str| percent_decode(&value.replace('+', " "));
+    Map::from_iter(pairs.map(|(name, value)| (name.into(), decode(value).into()))).into()
+}
+
+/// Whether the parameters have a document, or name one that the server has stored.
+fn has_call(parameters: &Value) -> bool {
+    let fields = match parameters {
+        Value::Array(batch) => return batch.iter().any(has_call),
+        Value::Object(fields) => fields,
+        _ => return false,
     };
+    if let Some((_, item)) = parse_repetition(fields) {
+        return has_call(item);
+    }
+    let document_id = fields.get("documentId").and_then(Value::as_str);
+    find_document(parameters).is_some()
+        || fields.contains_key("operationName")
+        // The ID of a stored document is its only other parameter, and its name varies.
+        || fields.contains_key("variables") && fields.len() == 2
+        || document_id.is_some_and(|id| id.starts_with("sha256:"))
+        || fields.get("extensions").is_some_and(|it| it.to_string().contains("persistedQuery"))
+}
+
+/// The text of a call's query or mutation.
+fn find_document(parameters: &Value) -> Option<String> {
+    let text = parameters.get("query")?.as_str()?;
     let code = Vec::from_iter(text.lines().filter(|line| !line.trim_start().starts_with('#')));
     let code = code.join("\n").trim().to_owned();
     let keyword = code.split(|c: char| !c.is_alphabetic()).next()?;
@@ -41,34 +75,85 @@ fn find_mutation(document: &str) -> Option<&str> {
 
 /// The first field of its mutation, such as `deleteNote`.
 pub(super) fn mutation_name(request: &RequestSpec) -> Option<String> {
-    let document = find_document(request)?;
+    let document = find_document(&read_parameters(request))?;
     Some(find_mutation(&document)?.split('{').nth(1)?.split('(').next()?.trim().into())
 }
 
 pub(super) fn is_query(request: &RequestSpec) -> bool {
-    find_document(request).is_some_and(|document| find_mutation(&document).is_none())
+    find_document(&read_parameters(request))
+        .is_some_and(|document| find_mutation(&document).is_none())
 }
 
+/// The first error of a response, and that of any response in a batch.
+const ERROR_POINTERS: [&str; 2] = ["/errors/0", "/*/errors/0"];
+
 impl OperationSpec {
-    /// The rule that fails a GraphQL response with errors. `None` for other requests, and if the
-    /// operation expects those errors or has this rule itself.
-    pub fn graphql_error_rule(&self) -> Option<ResponseRuleSpec> {
+    /// The rules that fail a GraphQL response with errors. They follow the operation's own. There
+    /// are none for other requests, or if the operation expects those errors.
+    pub fn graphql_error_rules(&self) -> Vec<ResponseRuleSpec> {
         let is_graphql = strip_query(&self.request.path).to_ascii_lowercase().contains("graphql")
-            || find_document(&self.request).is_some();
-        let tests_errors = |condition: &BodyConditionSpec| {
-            condition.pointer.as_ref().is_some_and(|pointer| pointer.starts_with("/errors"))
+            || has_call(&read_parameters(&self.request));
+        let tests_errors = |pointer: &String| {
+            let mut steps = pointer.split('/').skip(1);
+            steps.find(|step| *step != "*" && step.parse::<usize>().is_err()) == Some("errors")
         };
-        let when = BodyConditionSpec {
-            pointer: Some("/errors/0".into()),
-            present: Some(true),
-            ..BodyConditionSpec::default()
-        };
-        let is_handled = self.expect.0.iter().any(|expect| tests_errors(&expect.condition))
-            || self.response_rules.iter().any(|rule| rule.when.as_ref() == Some(&when));
-        (is_graphql && !is_handled).then(|| ResponseRuleSpec {
-            status: Some("200".into()),
-            when: Some(when),
+        let mut expected = self.expect.0.iter().filter_map(|it| it.condition.pointer.as_ref());
+        if !is_graphql || expected.any(tests_errors) {
+            return Vec::new();
+        }
+        let rule = |pointer: &str| ResponseRuleSpec {
+            status: Some("2xx".into()),
+            when: Some(BodyConditionSpec {
+                pointer: Some(pointer.into()),
+                present: Some(true),
+                ..BodyConditionSpec::default()
+            }),
             class: "rejected".into(),
-        })
+        };
+        ERROR_POINTERS.map(rule).into()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_quantities::sample::RequestOutcome;
+    use serde_json::json;
+
+    use super::super::response_rules::{ResponseBody, ResponseRule};
+    use super::*;
+
+    fn is_rejected(request: &Value, status: u16, response: &str) -> bool {
+        let request = serde_json::from_value(request.clone()).unwrap();
+        let rules = OperationSpec::without_key("a".into(), request).graphql_error_rules();
+        let body = &mut ResponseBody::new(response.len() as u64, Some(response));
+        let mut rules = rules.iter().map(|rule| ResponseRule::compile(rule).unwrap());
+        rules.find_map(|rule| rule.classify(status, body)) == Some(RequestOutcome::Rejected)
+    }
+
+    #[test]
+    fn errors_count_however_the_query_is_sent() {
+        let post = |body: Value| json!({ "method": "POST", "path": "/api", "body": body });
+        let get = |query: &str| json!({ "method": "GET", "path": format!("/api?{query}") });
+        let part = json!({ "name": "operations", "value": r#"{"query":"mutation { a }"}"# });
+        let failed = r#"{"errors":[{}]}"#;
+        for request in [
+            post(json!({ "query": "{ a }" })),
+            post(json!([{ "query": "query A { a }" }, { "query": "{ b }" }])),
+            post(json!({ "$repeat": 2, "item": { "query": "{ a }" } })),
+            post(json!({ "operationName": "A" })),
+            post(json!({ "doc_id": "7", "variables": {} })),
+            post(json!({ "extensions": { "persistedQuery": { "sha256Hash": "ab" } } })),
+            post(json!("query=%7B+a+%7D")),
+            get("extensions=%7B%22persistedQuery%22%3A%7B%7D%7D"),
+            get("documentId=sha256%3Aab"),
+            json!({ "method": "POST", "path": "/api", "multipart": [part] }),
+        ] {
+            assert!(is_rejected(&request, 200, failed), "{request}");
+            assert!(is_rejected(&request, 294, r#"[{"data":1},{"errors":[{}]}]"#), "{request}");
+            assert!(!is_rejected(&request, 200, r#"[{"errors":[],"data":{"errors":[1]}}]"#));
+        }
+        for request in [post(json!({ "query": "shoes" })), post(json!([1])), get("documentId=7")] {
+            assert!(!is_rejected(&request, 200, failed), "{request}");
+        }
     }
 }
