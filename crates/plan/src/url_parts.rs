@@ -63,6 +63,34 @@ pub fn split_origin_and_path(url: &str) -> Option<(&str, &str)> {
     scheme.map(|_| (before_path, if after_host.is_empty() { "/" } else { after_host }))
 }
 
+/// Resolves `.` and `..` in a path, as curl and browsers do.
+pub fn remove_dot_segments(path: &str) -> String {
+    let (path, query) = path.split_at(path.find('?').unwrap_or(path.len()));
+    let mut kept = Vec::new();
+    for segment in path.split('/').skip(1) {
+        match segment {
+            "." => {}
+            ".." => drop(kept.pop()),
+            name => kept.push(name),
+        }
+    }
+    kept.extend((path.ends_with("/.") || path.ends_with("/..")).then_some(""));
+    format!("/{}{query}", kept.join("/"))
+}
+
+/// The path and query to which a reference without scheme and host leads from the path `from`
+/// (RFC 3986, section 5). The `url` crate would add its Unicode tables to the page.
+pub fn resolve_path(from: &str, reference: &str) -> String {
+    let reference = reference.split('#').next().unwrap_or_default();
+    let base = without_query(from);
+    let kept = match reference.as_bytes().first() {
+        Some(b'/') => "",
+        Some(b'?') | None => base,
+        Some(_) => &base[..base.rfind('/').map_or(0, |slash| slash + 1)],
+    };
+    remove_dot_segments(&format!("{kept}{reference}"))
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

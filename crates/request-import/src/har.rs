@@ -1,5 +1,7 @@
 //! Imports HAR files (HTTP Archive 1.2), which a browser's developer tools save.
 
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use base64::Engine;
@@ -28,11 +30,12 @@ use crate::{RequestOrder, service_filter};
 pub(crate) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAndNotes, String> {
     let entries = json.pointer("/log/entries").and_then(Value::as_array);
     let entries = entries.ok_or("The HAR file's log.entries is not a list.")?;
+    let entries = merge_service_worker_calls(sort_by_start(entries));
     let mut requests = Vec::new();
     let mut notes = Notes::default();
     let mut pages = Vec::<String>::new();
     let mut responses = Vec::new();
-    for (i, entry) in entries.iter().enumerate() {
+    for (i, entry) in &entries {
         let (Some(method), Some(url)) =
             (text_at(entry, "/request/method"), text_at(entry, "/request/url"))
         else {
@@ -54,14 +57,16 @@ pub(crate) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAn
         }
     }
 
+    let entries = Vec::from_iter(entries.iter().map(|(_, entry)| &**entry));
     let cached = entries.iter().filter(|entry| is_from_cache(entry)).count();
     notes.extend((cached > 0).then(|| {
         format!("Requests that the browser answered from its cache were left out: {cached}.")
     }));
-    if requests.is_empty() && order == RequestOrder::Ignored && entries.iter().any(is_page) {
+    if requests.is_empty() && order == RequestOrder::Ignored && entries.iter().copied().any(is_page)
+    {
         return Err("The recording has pages, but no calls to an API. To replay the pages, use --flow, or “In this order” in the form.".into());
     }
-    mark_passwords(entries, &mut requests);
+    mark_passwords(&entries, &mut requests);
     notes.extend((!requests.is_empty()).then(|| RECORDING_WARNING.into()));
     if order == RequestOrder::Kept {
         let login = find_login(&requests, &responses);
@@ -78,7 +83,51 @@ pub(crate) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAn
 
 const RECORDING_WARNING: &str = "A recording does not show all that a request changes, and even a GET may delete a record. Replay it only on data that you can restore.";
 
-fn mark_passwords(entries: &[Value], requests: &mut [ImportedRequest]) {
+/// An entry with its index in the file.
+type NumberedEntry<'a> = (usize, Cow<'a, Value>);
+
+/// HAR 1.2 leaves the order to the reader. An entry without a time stays after the one before it.
+fn sort_by_start(entries: &[Value]) -> Vec<NumberedEntry<'_>> {
+    let mut start = None;
+    let mut timed = Vec::from_iter(entries.iter().enumerate().map(|(index, entry)| {
+        start = start_time(entry).or(start);
+        // A page's call comes before the service worker's request for it.
+        ((start, !is_via_service_worker(entry)), (index, Cow::Borrowed(entry)))
+    }));
+    timed.sort_by_key(|(key, _)| *key);
+    timed.into_iter().map(|(_, entry)| entry).collect()
+}
+
+/// Chromium records a call that a service worker answers, and also the worker's own request for it.
+/// The latter is what the server got, but only the former says what it was for.
+fn merge_service_worker_calls(entries: Vec<NumberedEntry<'_>>) -> Vec<NumberedEntry<'_>> {
+    let mut merged: Vec<Option<NumberedEntry>> = Vec::new();
+    let mut unmatched_calls = BTreeMap::<_, Vec<usize>>::new();
+    for (index, mut entry) in entries {
+        let key =
+            ["/request/method", "/request/url"].map(|at| text_at(&entry, at).map(String::from));
+        let calls = unmatched_calls.entry(key).or_default();
+        if is_via_service_worker(&entry) {
+            calls.push(merged.len());
+        } else if let Some((_, call)) = calls.pop().and_then(|call| merged[call].take())
+            && let Some(fields) = entry.to_mut().as_object_mut()
+        {
+            fields.insert("_resourceType".into(), call["_resourceType"].clone());
+        }
+        merged.push(Some((index, entry)));
+    }
+    merged.into_iter().flatten().collect()
+}
+
+fn is_via_service_worker(entry: &Value) -> bool {
+    entry["response"]["_fetchedViaServiceWorker"] == true
+}
+
+fn start_time(entry: &Value) -> Option<jiff::Timestamp> {
+    text_at(entry, "/startedDateTime")?.parse().ok()
+}
+
+fn mark_passwords(entries: &[&Value], requests: &mut [ImportedRequest]) {
     let mut passwords = RecordedPasswords::default();
     for page in entries.iter().filter(|entry| is_page(entry)) {
         passwords.add_page(&response_body(page));
@@ -249,9 +298,7 @@ fn read_response(entry: &Value) -> RecordedResponse {
     let number =
         |value: &Value| value.as_f64().or_else(|| value.as_str()?.parse().ok()).unwrap_or_default();
     let status = number(&entry["response"]["status"]) as u64;
-    let start =
-        entry["startedDateTime"].as_str().and_then(|text| text.parse::<jiff::Timestamp>().ok());
-    let start_ms = start.map(|start| start.as_millisecond() as f64);
+    let start_ms = start_time(entry).map(|start| start.as_millisecond() as f64);
     let duration_ms = number(&entry["time"]).max(0.0);
     let redirect = entry.pointer("/response/redirectURL").and_then(Value::as_str);
     let redirect = redirect.filter(|url| !url.is_empty()).map(|url| ("Location", url));
@@ -582,6 +629,28 @@ mod tests {
             "{:?}",
             imported.notes
         );
+    }
+
+    #[test]
+    fn takes_each_request_once_in_the_order_of_time() {
+        let entry = |path: &str, time: &str, kind: &str, is_via_worker: bool| {
+            json!({ "startedDateTime": format!("2026-01-01T{time}"), "_resourceType": kind,
+                "request": { "method": "GET", "url": format!("http://a{path}") },
+                "response": { "status": 200, "_fetchedViaServiceWorker": is_via_worker } })
+        };
+        let archive = json!({ "log": { "entries": [
+            entry("/last", "10:00:09Z", "fetch", true),
+            entry("/cart", "10:00:02Z", "fetch", false),
+            entry("/cart", "10:00:02Z", "fetch", true),
+            entry("/app", "10:00:03Z", "script", true),
+            entry("/app", "10:00:04Z", "fetch", false),
+            entry("/cart", "10:00:05Z", "fetch", true),
+            entry("/cart", "10:00:06Z", "fetch", false),
+            entry("/first", "11:00:01+01:00", "fetch", false),
+        ] } });
+        let (requests, _) = super::import_har(&archive, crate::RequestOrder::Kept).unwrap();
+        let paths = Vec::from_iter(requests.iter().map(|request| request.path.as_str()));
+        assert_eq!(paths, ["/first", "/cart", "/cart", "/last"]);
     }
 
     /// Whether each request becomes an operation. Pages load their assets with GET only.

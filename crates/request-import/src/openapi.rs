@@ -105,13 +105,12 @@ fn find_operations<'a>(
     let mut found = Vec::new();
     for (path, item) in paths {
         let item = resolve_ref(document, item);
-        for (method_name, operation) in item.as_object().into_iter().flatten() {
+        for (method_name, operation) in list_path_operations(item) {
             let Some(method) =
                 HttpMethod::ALL.into_iter().find(|m| m.name().eq_ignore_ascii_case(method_name))
             else {
-                notes.extend(
-                    (method_name == "trace").then(|| format!("{method_name} {path} was left out.")),
-                );
+                let method = method_name.to_ascii_uppercase();
+                notes.push(format!("{method} {path} was left out: fwit does not send {method}."));
                 continue;
             };
             let choice = OperationChoice {
@@ -123,6 +122,17 @@ fn find_operations<'a>(
         }
     }
     Ok(found)
+}
+
+/// The methods of a path with their operations. Its other fields are no objects, or are extensions.
+fn list_path_operations(item: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    /// Since OpenAPI 3.2, it has the operations of all other methods.
+    const OTHER_METHODS: &str = "additionalOperations";
+    let fields = [item, &item[OTHER_METHODS]].into_iter().filter_map(Value::as_object).flatten();
+    fields.filter(|(name, value)| {
+        let is_method = HttpMethod::ALL.iter().any(|it| it.name().eq_ignore_ascii_case(name));
+        is_method || value.is_object() && *name != OTHER_METHODS && !name.starts_with("x-")
+    })
 }
 
 /// Words in the path or the tags of a write that administers a system.
@@ -288,7 +298,8 @@ fn select_operations<'a>(
         };
         let named: Vec<String> = risky.iter().take(MAX_NAMED_OPERATIONS).map(describe).collect();
         let more = risky.len() - named.len();
-        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+        let more =
+            if more > 0 { format!(" and {more} more, which --list shows") } else { String::new() };
         notes.push_front(NoteKind::Other, format!(
             "Left out as dangerous: {}{more}. To include one, name its method and path with --only.",
             named.join(", ")
@@ -392,29 +403,37 @@ fn normalize_base_path(path: &str) -> String {
 fn operation_auth(document: &Value, operation: &Value, notes: &mut Notes) -> Option<AuthSpec> {
     let schemes =
         document.pointer("/components/securitySchemes").or(document.get("securityDefinitions"));
-    let schemes = schemes.and_then(Value::as_object)?;
+    let parse = |name: &String| match schemes.and_then(|schemes| schemes.get(name)) {
+        Some(scheme) => parse_security_scheme(resolve_ref(document, scheme)),
+        None => Err(format!("The API wants the credentials {name}, but does not define them.")),
+    };
     let requirements =
         operation.get("security").or(document.get("security")).and_then(Value::as_array);
-    let names: Vec<&String> = match requirements {
+    // One requirement is enough, but it needs all of its schemes.
+    let requirements: Vec<Vec<_>> = match requirements {
         Some(list) => list
             .iter()
             .filter_map(Value::as_object)
-            .flat_map(|requirement| requirement.keys())
+            .map(|it| it.keys().map(parse).collect())
             .collect(),
         // Documents often define a scheme, and don't say where it is used.
-        None => schemes.keys().collect(),
+        None => schemes?.as_object()?.keys().map(|name| vec![parse(name)]).collect(),
     };
-    let schemes = names.into_iter().filter_map(|name| schemes.get(name));
-    let mut first_note = None;
-    let mut found = None;
-    for scheme in schemes.map(|scheme| resolve_ref(document, scheme)) {
-        match parse_security_scheme(scheme) {
-            Ok(auth) => found = found.or(Some(auth)),
-            Err(note) => first_note = first_note.or(Some(note)),
+    let best = requirements
+        .into_iter()
+        .filter(|needed| !needed.is_empty())
+        .min_by_key(|needed| (needed.iter().all(Result::is_err), needed.len()))?;
+    let mut found: Option<AuthSpec> = None;
+    for scheme in best {
+        match (scheme, &found) {
+            (Err(note), _) => notes.push(note),
+            (Ok(auth), None) => found = Some(auth),
+            (Ok(auth), Some(key)) if auth == *key => {}
+            (Ok(AuthSpec { header, .. }), Some(key)) => notes.push(format!(
+                "The API wants the header {header} beside {}. It was left out: add it with -H.",
+                key.header
+            )),
         }
-    }
-    if found.is_none() {
-        notes.extend(first_note);
     }
     found
 }

@@ -2,7 +2,7 @@
 
 use fwit_plan::protocol::{encode_query_value, is_url_safe_char, percent_decode};
 use fwit_plan::secret::{has_placeholder, is_secret_parameter};
-use fwit_plan::url_parts::{UrlParts, has_scheme};
+use fwit_plan::url_parts::{UrlParts, has_scheme, resolve_path, without_query};
 
 use crate::notes::Notes;
 use crate::passwords::RecordedPasswords;
@@ -154,45 +154,24 @@ pub(crate) fn looks_like_url(word: &str) -> bool {
         }
 }
 
-/// Resolves `.` and `..` in a path, as curl and browsers do.
-pub(crate) fn remove_dot_segments(path: &str) -> String {
-    let (path, query) = path.split_at(path.find('?').unwrap_or(path.len()));
-    let mut kept = Vec::new();
-    for segment in path.split('/').skip(1) {
-        match segment {
-            "." => {}
-            ".." => drop(kept.pop()),
-            name => kept.push(name),
-        }
-    }
-    kept.extend((path.ends_with("/.") || path.ends_with("/..")).then_some(""));
-    format!("/{}{query}", kept.join("/"))
-}
-
 /// The last segment of a path, without the query.
 pub(crate) fn last_path_segment(path: &str) -> &str {
     let path = path.split('?').next().unwrap_or_default();
     path.rsplit('/').next().unwrap_or_default()
 }
 
-/// Where a `Location` leads from a path with its query (RFC 3986, section 5). The `url` crate would
-/// add its Unicode tables to the page.
+/// Where a `Location` leads from a path with its query.
 pub(crate) fn resolve_reference(
     origin: &str,
     from: &str,
     reference: &str,
 ) -> Option<OriginAndPath> {
     let reference = reference.split('#').next()?;
-    let (path, query) = reference.split_at(reference.find('?').unwrap_or(reference.len()));
-    let base = from.split('?').next()?;
-    let path: String = match path {
-        _ if path.contains("://") => return parse_http_url(reference),
-        _ if path.starts_with("//") => {
-            return parse_http_url(&format!("{}:{reference}", origin.split(':').next()?));
-        }
-        _ if path.starts_with('/') => path.into(),
-        "" => base.into(),
-        _ => format!("{}/{path}", base.rsplit_once('/')?.0),
-    };
-    parse_http_url(&format!("{origin}{}{query}", remove_dot_segments(&path)))
+    if without_query(reference).contains("://") {
+        parse_http_url(reference)
+    } else if reference.starts_with("//") {
+        parse_http_url(&format!("{}:{reference}", origin.split(':').next()?))
+    } else {
+        parse_http_url(&format!("{origin}{}", resolve_path(from, reference)))
+    }
 }

@@ -3,7 +3,7 @@
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::secret::SECRET_MASK;
 use fwit_plan::secret::is_token_header;
-use fwit_plan::url_parts::UrlParts;
+use fwit_plan::url_parts::{UrlParts, remove_dot_segments};
 
 use super::arguments::{
     advice_for_unsupported, parse_multipart_argument, parse_urlencode_argument,
@@ -29,7 +29,7 @@ use crate::placeholders::{
 use crate::typed_url::TypedUrl;
 use crate::urls::{
     OriginAndPath, UNENCODED_PASSWORD_ADVICE, has_unencoded_password, looks_like_url,
-    remove_dot_segments, strip_credentials,
+    strip_credentials,
 };
 
 /// How much of the words that are no URLs a note quotes.

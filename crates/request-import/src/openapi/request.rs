@@ -46,6 +46,10 @@ pub(super) fn build_request(
         body = Some(resolve(&escape_unintended_placeholders(&text)));
     }
     headers.extend(required_headers(document, &parameters));
+    let unsent = list_unsent_requirements(document, operation, &parameters, body.is_some());
+    notes.extend((!unsent.is_empty()).then(|| {
+        format!("{} is sent without its required {}.", documented.choice.label, unsent.join(", "))
+    }));
 
     let is_post = method == HttpMethod::Post;
     let is_login = is_post
@@ -91,6 +95,24 @@ fn required_headers(document: &Value, parameters: &[&Value]) -> Vec<(String, Str
         }
     }
     headers
+}
+
+/// The required parameters and the required body that a request lacks, such as a cookie.
+fn list_unsent_requirements(
+    document: &Value,
+    operation: &Value,
+    parameters: &[&Value],
+    has_body: bool,
+) -> Vec<String> {
+    let describe = |parameter: &&Value| match parameter["in"].as_str()? {
+        "path" | "query" | "header" => None,
+        "body" | "formData" if has_body => None,
+        location => Some(format!("{location} parameter {}", parameter_name(parameter)?)),
+    };
+    let required = parameters.iter().filter(|parameter| is_required(parameter));
+    let lacks_body =
+        !has_body && is_required(super::resolve_ref(document, &operation["requestBody"]));
+    required.filter_map(describe).chain(lacks_body.then(|| "body".into())).collect()
 }
 
 fn has_credentials(body: &str) -> bool {

@@ -377,3 +377,28 @@ fn an_example_in_a_schema_may_be_json_text() {
     let imported = import_protocol(&document.to_string()).unwrap();
     assert_eq!(json!(imported.file.operations[0].request.body), json!({ "most": 7 }));
 }
+
+#[test]
+fn notes_name_each_unused_operation_and_requirement() {
+    let key = |place, name| json!({ "type": "apiKey", "in": place, "name": name });
+    let cookie = |name, required| json!({ "name": name, "in": "cookie", "required": required });
+    let document = json!({
+        "openapi": "3.2.0", "servers": [{ "url": "http://a" }],
+        "security": [{ "id": [], "secret": [], "signature": [] }],
+        "components": { "securitySchemes": { "id": key("header", "X-Id"),
+            "secret": key("header", "X-Secret"), "signature": key("query", "sig") } },
+        "paths": { "/notes": {
+            "summary": "Notes", "x-owner": {}, "query": {}, "additionalOperations": { "COPY": {} },
+            "get": { "parameters": [cookie("tenant", true), cookie("theme", false)],
+                "requestBody": { "required": true, "content": {} } } } }
+    });
+    let imported = import_protocol(&document.to_string()).unwrap();
+    assert_eq!(imported.file.auth.unwrap().header, "X-Id");
+    let notes = imported.notes.join("\n");
+    for named in
+        ["QUERY /notes", "COPY /notes", "X-Secret", "sig in the query", "parameter tenant, body"]
+    {
+        assert!(notes.contains(named), "{named}: {notes}");
+    }
+    assert!(!["theme", "OWNER", "SUMMARY"].iter().any(|other| notes.contains(other)), "{notes}");
+}
