@@ -141,6 +141,7 @@ fn runs_are_named_by_their_files_and_two_sweeps_are_repeats_only_on_request() {
     fs::rename(&first, first.with_file_name("renamed.json")).unwrap();
     let text = run(&folder, "compare sweep");
     assert!(text.contains("2 repeats each") && !text.contains("renamed"), "{text}");
+    assert_eq!(run(&folder, "compare sweep --repeats file"), text);
 
     run(&folder, &sweep);
     let text = run(&folder, "compare sweep");

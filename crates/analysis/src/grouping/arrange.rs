@@ -33,7 +33,7 @@ impl Grouping {
         let chosen_names = [&choice.across, &choice.by].map(|name| short_name_of_path(name));
 
         let mut dimensions = find_dimensions(&GroupedFiles { runs, paths, matched, chosen_names });
-        let repeats = take_repeats(&mut dimensions, &choice.repeats);
+        let repeats = take_repeats(&mut dimensions, &choice.repeats, runs);
         for name in chosen_names {
             if let Some(chosen) = dimensions.iter_mut().find(|known| known.is_called(name)) {
                 *chosen = chosen.as_member(name);
@@ -106,10 +106,21 @@ fn are_mostly_of_different_days(runs: &[&RunView]) -> bool {
 }
 
 /// Removes the dimension that the user has declared as repeats, and returns its name.
-fn take_repeats(all: &mut Vec<Dimension>, name: &str) -> Result<Option<String>, String> {
+fn take_repeats(
+    all: &mut Vec<Dimension>,
+    name: &str,
+    runs: &[&RunView],
+) -> Result<Option<String>, String> {
     let is_position =
         ["folder", "name", "file"].contains(&name.trim_end_matches(|c: char| c.is_ascii_digit()));
-    match find_dimension(all, name) {
+    // Only imported runs are named after their files. Other names may follow from the settings.
+    let is_meant = |found: &&Dimension| {
+        found.is_label()
+            || found.is_called(name)
+            || !is_position
+            || runs.iter().any(|run| run.is_imported())
+    };
+    match find_dimension(all, name).filter(is_meant) {
         Some(found) if found.is_label() => {
             let found = found.name.clone();
             all.retain(|known| known.name != found);
