@@ -46,10 +46,11 @@ use fwit_test_support::test_run::TestRun;
 
 use crate::cluster::{self, FakeCluster};
 
-/// Without a cleanup, so that the cluster sees only the requests of the load.
+/// With all operations. Without a cleanup, so that the cluster sees only the requests of the load.
 fn quick_plan() -> Plan {
     let mut plan = preset_plan("quick").unwrap();
     plan.switches.cleanup = Some(false);
+    plan.mix.iter_mut().for_each(|(_, weight)| *weight = 1);
     plan
 }
 

@@ -33,6 +33,7 @@ use crate::cluster::FakeCluster;
 
 fn sample_experiment_file() -> ExperimentFile {
     let mut plan = preset_plan("quick").unwrap();
+    plan.mix.iter_mut().for_each(|(_, weight)| *weight = 1);
     plan.load.clients = 12;
     plan.subscribers = 0;
     let mut file = stickiness_experiment(&plan);

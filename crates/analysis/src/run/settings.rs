@@ -116,7 +116,8 @@ mod tests {
 
     #[test]
     fn settings_ignore_name_and_seed() {
-        let a = to_plan_file(&preset_plan("quick").unwrap());
+        let mut a = to_plan_file(&preset_plan("quick").unwrap());
+        a.mix.values_mut().for_each(|weight| *weight = 1);
         let b = PlanFile { name: "b".into(), seed: 2, ..a.clone() };
         let mut c = a.clone();
         c.load.clients += 1;

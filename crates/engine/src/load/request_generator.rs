@@ -425,6 +425,7 @@ mod tests {
     fn quick_plan_generator(seed: u64, client: u32) -> RequestGenerator {
         let mut plan = preset_plan("quick").unwrap();
         plan.seed = seed;
+        plan.mix.iter_mut().for_each(|(_, weight)| *weight = 1);
         RequestGenerator::new(&plan, client, "run1", seed, KeyOwners::new(&plan.keys, None, 1))
     }
 

@@ -70,9 +70,9 @@ const PLAN = {
     ]
   },
   "mix": {
-    "blob_delete": 1,
-    "blob_get": 1,
-    "blob_set": 1,
+    "blob_delete": 0,
+    "blob_get": 0,
+    "blob_set": 0,
     "bump": 1,
     "cache_set": 1,
     "delete": 1,
@@ -202,7 +202,8 @@ const PROTOCOL = {
           },
           "class": "conflict"
         }
-      ]
+      ],
+      "off_by_default": "insi has had no blob routes since December 2026"
     },
     {
       "name": "blob_get",
@@ -213,7 +214,8 @@ const PROTOCOL = {
         "method": "GET",
         "path": "/db/api/v1/blob/get?key=${key|url}"
       },
-      "value": {}
+      "value": {},
+      "off_by_default": "insi has had no blob routes since December 2026"
     },
     {
       "name": "blob_delete",
@@ -225,7 +227,8 @@ const PROTOCOL = {
         "path": "/db/api/v1/blob/delete",
         "body": "{\"key\":\"${key|json}\"}",
         "type": "text/plain;charset=UTF-8"
-      }
+      },
+      "off_by_default": "insi has had no blob routes since December 2026"
     }
   ],
   "leader": {
@@ -276,15 +279,6 @@ export const options = {
   "thresholds": {
     "fwit_common_page{phase:measured}": [
       "rate<=0.5"
-    ],
-    "fwit_errors{phase:measured,op:blob_delete}": [
-      "rate<1"
-    ],
-    "fwit_errors{phase:measured,op:blob_get}": [
-      "rate<1"
-    ],
-    "fwit_errors{phase:measured,op:blob_set}": [
-      "rate<1"
     ],
     "fwit_errors{phase:measured,op:bump}": [
       "rate<1"

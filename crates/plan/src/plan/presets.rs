@@ -15,10 +15,6 @@ use crate::protocol::{
     built_in_protocol,
 };
 
-/// The nine operations of fwit-t, in its order.
-const FWIT_T_OPERATIONS: [&str; 9] =
-    ["set", "get", "delete", "cache_set", "publish", "bump", "blob_set", "blob_get", "blob_delete"];
-
 /// The name of every unchanged preset's plan.
 pub(super) const PRESET_PLAN_NAME: &str = "50 clients, sticky";
 
@@ -40,14 +36,14 @@ pub struct PlanPreset {
 pub const PLAN_PRESETS: [PlanPreset; 6] = [
     PlanPreset {
         name: "quick",
-        description: "50 clients, all operations, 20 seconds: a first look.",
+        description: "50 clients, the default mix, 20 seconds: a first look.",
         warmup_s: 2.0,
         duration_s: 20.0,
         read_percent: None,
     },
     PlanPreset {
         name: "fwit-t",
-        description: "50 clients, all operations, 10 minutes: the length of fwit-t's runs.",
+        description: "50 clients, the default mix, 10 minutes: the length of fwit-t's runs.",
         warmup_s: 10.0,
         duration_s: 600.0,
         read_percent: None,
@@ -82,7 +78,7 @@ const fn ycsb_preset(
 /// workload, and the protocol can't write and read by key.
 pub fn preset_mix_for_protocol(name: &str, protocol: &Protocol) -> Option<Vec<(String, u32)>> {
     let operations = protocol.operations();
-    let mut mix: Vec<(String, u32)> = operations.iter().map(|op| (op.name.clone(), 1)).collect();
+    let mut mix: Vec<(String, u32)> = protocol.source_file().default_mix();
     let Some(reads) = find_preset(name).and_then(|preset| preset.read_percent) else {
         return Some(mix);
     };
@@ -174,6 +170,7 @@ fn base_plan(preset: PlanPreset, cluster: ClusterConfig) -> Plan {
         name: PRESET_PLAN_NAME.into(),
         seed: 1,
         value_seed: None,
+        mix: cluster.protocol.source_file().default_mix(),
         cluster,
         load: LoadConfig {
             model: LoadModel::Closed { think: Micros(10_000), jitter: Micros(10_000) },
@@ -187,7 +184,6 @@ fn base_plan(preset: PlanPreset, cluster: ClusterConfig) -> Plan {
             stages: Vec::new(),
             flows: BTreeMap::new(),
         },
-        mix: FWIT_T_OPERATIONS.iter().map(|op| ((*op).to_string(), 1)).collect(),
         keys: KeyValueConfig {
             space: 1_000,
             first: 0,

@@ -61,7 +61,17 @@ pub fn built_in_protocol(name: &str) -> Option<Arc<Protocol>> {
         let index = FILES.iter().position(|(known, _)| *known == name)?;
         (index, FILES.get(index)?.1)
     };
-    COMPILED.get(index)?.get_or_init(|| parse_protocol(name, text).ok().map(Arc::new)).clone()
+    let compile = || {
+        let protocol = parse_protocol(name, text).ok()?;
+        if name != SIMULATED_PROTOCOL {
+            return Some(Arc::new(protocol));
+        }
+        // The simulated cluster has the routes of every version of insi.
+        let mut file = protocol.source_file().clone();
+        file.operations.iter_mut().for_each(|spec| spec.off_by_default = None);
+        compile_protocol(name, file).ok().map(Arc::new)
+    };
+    COMPILED.get(index)?.get_or_init(compile).clone()
 }
 
 /// A built-in protocol whose clients each create an API key, and delete it afterwards. `None` if

@@ -27,6 +27,7 @@ pub fn simulated_plan(sim: SimCluster, sticky: bool, seconds: f64) -> Plan {
     let mut plan = preset_plan("quick").unwrap();
     plan.cluster.protocol =
         fwit_plan::protocol::built_in_protocol(fwit_plan::protocol::SIMULATED_PROTOCOL).unwrap();
+    plan.mix = plan.cluster.protocol.source_file().default_mix();
     plan.cluster.nodes = sim.to_plan_nodes();
     plan.cluster.sim = Some(sim);
     plan.switches.disable_leader_stickiness = !sticky;

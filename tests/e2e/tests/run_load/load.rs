@@ -12,13 +12,14 @@ use serde_json::{Value, json};
 
 use crate::support::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};
 
-/// The preset `quick` (50 clients, all nine operations) for a cluster, with changes. It has no
+/// The preset `quick` (50 clients) with all nine operations for a cluster, with changes. It has no
 /// cleanup, so that the cluster counts only the load.
 fn quick_plan(browser: &Browser, cluster: &TestCluster, changes: Value) -> Value {
     let mut plan = browser.eval("return fwit.preset('quick');", &[]).unwrap();
     let nodes = cluster.plan_nodes_json();
     plan["cluster"]["nodes"] = nodes;
     plan["cleanup"] = json!(false);
+    plan["mix"].as_object_mut().unwrap().values_mut().for_each(|weight| *weight = json!(1));
     merge_plan_changes(&mut plan, changes);
     plan
 }

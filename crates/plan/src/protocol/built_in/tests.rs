@@ -43,10 +43,24 @@ fn every_built_in_protocol_compiles_and_round_trips() {
     }
     assert_eq!(protocol_named(SIMULATED_PROTOCOL).name(), SIMULATED_PROTOCOL);
     assert_eq!(
-        protocol_named(SIMULATED_PROTOCOL).source_file(),
-        protocol_named("insi").source_file()
+        protocol_named(SIMULATED_PROTOCOL).operations(),
+        protocol_named("insi").operations()
     );
     assert!(built_in_protocol("none").is_none());
+}
+
+#[test]
+fn only_a_simulated_cluster_gets_blobs_by_default() {
+    let has_blobs = |mix: Vec<(String, u32)>| {
+        mix.iter().any(|(name, weight)| name.starts_with("blob_") && *weight > 0)
+    };
+    let insi = protocol_named("insi");
+    assert!(!has_blobs(insi.source_file().default_mix()));
+    for preset in crate::plan::PLAN_PRESETS {
+        assert!(!has_blobs(crate::plan::preset_plan(preset.name).unwrap().mix));
+        assert!(!has_blobs(crate::plan::preset_mix_for_protocol(preset.name, &insi).unwrap()));
+    }
+    assert!(has_blobs(crate::plan::preset_plan("three regions").unwrap().mix));
 }
 
 #[test]
