@@ -23,3 +23,27 @@ pub fn is_random_id(segment: &str) -> bool {
         && tail.bytes().all(|byte| byte.is_ascii_alphanumeric())
         && (numbers >= 2 || 3 * capitals > tail.len())
 }
+
+/// Whether a text is random in mixed case: it often changes between capitals, small letters and
+/// digits, and words make up little of it, unlike in `getOrdersByUserIdAndDate`.
+pub(crate) fn is_random_in_mixed_case(text: &str) -> bool {
+    /// A word also has the character before these, which is usually its capital.
+    const MIN_WORD_SMALL_LETTERS: usize = 3;
+    let pairs =
+        || text.as_bytes().windows(2).filter(|pair| pair.iter().all(u8::is_ascii_alphanumeric));
+    let case_changes = pairs().filter(|pair| {
+        pair.iter().any(u8::is_ascii_lowercase) && pair.iter().any(u8::is_ascii_uppercase)
+    });
+    let boundaries = pairs().filter(|pair| {
+        pair[0].is_ascii_digit() != pair[1].is_ascii_digit()
+            || pair[0].is_ascii_lowercase() && pair[1].is_ascii_uppercase()
+    });
+    let boundaries = boundaries.count();
+    let runs = text.split(|c: char| !c.is_ascii_lowercase()).map(str::len);
+    let in_words: usize =
+        runs.filter(|run| *run >= MIN_WORD_SMALL_LETTERS).map(|run| run + 1).sum();
+    // Of 24 random letters and digits, about 10 follow a boundary, and 6 seem to be in words.
+    case_changes.count() >= 2
+        && 6 * boundaries >= text.bytes().filter(u8::is_ascii_alphanumeric).count()
+        && 5 * boundaries >= 2 * in_words
+}

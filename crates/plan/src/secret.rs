@@ -3,6 +3,7 @@
 
 mod api_key;
 mod commands;
+mod copies;
 mod foreign;
 mod gateway_tokens;
 pub(crate) mod literals;
@@ -18,13 +19,16 @@ pub use self::foreign::{Foreign, ForeignHeaders, ForeignText};
 pub use self::gateway_tokens::{GATEWAY_TOKEN_PREFIX, GatewayTokens, without_gateway_tokens};
 pub use self::literals::{
     LiteralSecret, redact_header, redact_path, redact_plan_secrets, redact_secrets_in_json_text,
-    redact_setting, without_secrets,
+    redact_setting, without_secrets, without_supplied_secrets,
 };
 pub use self::mask::{SecretMask, quotable_parts};
-pub use self::mask_style::HEADER_MASK;
+pub(crate) use self::mask_style::is_marked_mask;
+pub use self::mask_style::{HEADER_MASK, fingerprint};
 pub use self::missing::{
-    MissingSecret, describe_missing_secrets, find_missing_secrets, with_secrets,
+    MissingSecret, describe_missing_secrets, find_missing_secrets, fingerprinted_values,
+    with_secrets,
 };
+pub(crate) use self::names::is_secret_segment;
 pub use self::names::{
     auth_scheme, has_placeholder, is_credential_header, is_credential_name, is_csrf_name,
     is_form_token_name, is_literal_secret, is_secret_header, is_secret_name, is_secret_parameter,

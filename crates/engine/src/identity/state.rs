@@ -31,6 +31,8 @@ pub(crate) struct Identity {
     last_turn: Cell<Option<oneshot::Receiver<()>>>,
     /// What its setup has captured.
     values: RefCell<CapturedValues>,
+    /// Its row in each `per_client` data file that it has used.
+    own_rows: RefCell<BTreeMap<String, usize>>,
     pub setup: SetupProgress,
     /// Present from the start of its teardown under load, unless that fails.
     revocation: RefCell<Option<Revocation>>,
@@ -51,6 +53,19 @@ impl Identity {
     /// The number by which keys and rows belong to it.
     pub fn index(&self) -> u32 {
         self.client.unwrap_or_default()
+    }
+
+    /// Its row in a `per_client` data file. With too few rows, they repeat.
+    pub fn use_own_row(&self, file: &str, row_count: usize) -> usize {
+        let row = self.index() as usize % row_count;
+        if self.used_row(file).is_none() {
+            self.own_rows.borrow_mut().insert(file.into(), row);
+        }
+        row
+    }
+
+    pub fn used_row(&self, file: &str) -> Option<usize> {
+        self.own_rows.borrow().get(file).copied()
     }
 
     pub fn own_key(&self) -> Option<Ref<'_, String>> {

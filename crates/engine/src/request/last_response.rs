@@ -178,6 +178,10 @@ impl LastResponse<'_, '_> {
                 .redact(&value.into()),
             None => extract_error_message(text, redactor),
         };
+        let expected = match &self.request.values {
+            Some(values) => values.session_redactor().redact(&expected.into()),
+            None => redactor.redact(&expected.into()),
+        };
         let separator = if detail.is_empty() { "" } else { ": " };
         format!(
             "expected {expected}, got {status}{separator}{}",

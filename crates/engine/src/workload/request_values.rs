@@ -181,7 +181,7 @@ impl<'a> RequestValues<'a> {
             RowOrder::Zipfian => {
                 self.rng.borrow_mut().zipf_below(row_count as u32, self.plan.keys.exponent) as usize
             }
-            RowOrder::PerClient => return self.identity.index() as usize % row_count,
+            RowOrder::PerClient => return self.identity.use_own_row(file, row_count),
             RowOrder::Sequential => self.session.data_usage.take_next_row(file, row_count),
         };
         self.session.data_usage.record_row(file, row, row_count);
@@ -453,6 +453,11 @@ impl RequestValues<'_> {
         let cookie_values =
             cookies.iter().filter_map(|cookie| Some(cookie.split_once('=')?.1.trim_matches('"')));
         data.chain(captured).map(String::from).chain(cookie_values.map(String::from)).collect()
+    }
+
+    /// For a text of the plan, which a cell or a captured value can equal only by chance.
+    pub fn session_redactor(&self) -> Redactor {
+        self.session.redactor()
     }
 
     /// It has the session's secrets and the request's private texts.

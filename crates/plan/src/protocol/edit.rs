@@ -21,7 +21,7 @@ use super::template_text::{
     replace_placeholders,
 };
 use crate::json::digits_of_placeholder;
-use crate::secret::{is_credential_name, letters_in_lower_case};
+use crate::secret::{is_credential_name, is_marked_mask, is_secret_segment, letters_in_lower_case};
 use crate::url_parts::without_query;
 
 pub use super::effect::{SEARCH_ENDPOINTS, is_read};
@@ -184,9 +184,13 @@ pub fn unique_operation_name(
     used_names: &mut BTreeSet<String>,
 ) -> String {
     let path = without_query(&request.path);
-    let last = path
-        .rsplit('/')
-        .find(|part| !part.is_empty() && !mentions_any_placeholder(part) && !is_literal_id(part));
+    let is_value = |part| {
+        mentions_any_placeholder(part)
+            || is_literal_id(part)
+            || is_secret_segment(part)
+            || is_marked_mask(part)
+    };
+    let last = path.rsplit('/').find(|part| !part.is_empty() && !is_value(part));
     let url_name = placeholder_names(path).next().filter(|_| !path.starts_with('/'));
     let base = if source_name.trim().is_empty() {
         format!("{}_{}", request.method.name(), last.or(url_name).unwrap_or("root"))

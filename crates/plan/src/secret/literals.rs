@@ -9,11 +9,13 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use super::copies::{KnownSecrets, edit_free_texts};
 use super::gateway_tokens::{GATEWAY_TOKEN_PREFIX, without_gateway_tokens};
-use super::mask_style::{MaskStyle, is_mask};
+use super::mask_style::{MaskStyle, copy_mask, fingerprint_mask, is_marked_mask, is_mask};
 use super::names::{
     choice_options, field_literals, has_placeholder, header_literals, is_credential_name,
-    is_json_web_token, is_literal, is_random_literal, is_secret_header, is_secret_parameter,
+    is_json_web_token, is_literal, is_password_parameter, is_random_literal, is_secret_header,
+    is_secret_segment, looks_like_api_key, mentions_password, segment_literals, split_range,
 };
 use crate::protocol::{
     encode_form_template, encode_query_value, percent_decode, placeholder_names,
@@ -77,6 +79,12 @@ impl SecretVisitor<'_> {
         }
     }
 
+    /// Edits a value that only looks like a secret.
+    fn visit_lookalike(&mut self, name: &str, value: &mut String, range: Range<usize>) {
+        let style = if mentions_password(name) { MaskStyle::Field } else { MaskStyle::Fingerprint };
+        self.replace(name, value, range, style);
+    }
+
     /// Edits the options of `choice` in a secret value, and remembers its variables.
     fn visit_placeholders(&mut self, name: &str, value: &mut String) {
         self.secret_variables.extend(placeholder_names(value).map(String::from));
@@ -118,18 +126,19 @@ impl SecretVisitor<'_> {
                 ("headers", Value::Object(headers)) => {
                     for (name, value) in headers {
                         let is_key_header = |key: &String| key.eq_ignore_ascii_case(name);
-                        if let Value::String(value) = value
-                            && (is_secret_header(name)
-                                || is_json_web_token(value)
-                                || is_mask(value)
-                                || self.key_headers.iter().any(is_key_header))
+                        let Value::String(value) = value else { continue };
+                        if is_secret_header(name)
+                            || is_mask(value)
+                            || self.key_headers.iter().any(is_key_header)
                         {
                             self.visit_header(name, value);
+                        } else if is_json_web_token(value) {
+                            self.visit_lookalike(name, value, 0..value.len());
                         }
                     }
                 }
                 ("prefix", Value::String(prefix)) if parent == "auth" => self.visit_prefix(prefix),
-                ("path" | "path_with_key", Value::String(path)) => self.visit_query(path),
+                ("path" | "path_with_key", Value::String(path)) => self.visit_path(path),
                 ("body" | "form" | "send" | "multipart", body) if is_request => {
                     self.visit_body(body);
                 }
@@ -156,24 +165,50 @@ impl SecretVisitor<'_> {
 
     fn visit_body(&mut self, body: &mut Value) {
         edit_body_fields(body, &mut |name, value| {
-            if is_credential_name(name) || is_json_web_token(value) || is_mask(value) {
+            if is_credential_name(name) || is_mask(value) {
                 self.visit_field(name, value);
+            } else if is_json_web_token(value) {
+                self.visit_lookalike(name, value, 0..value.len());
             }
         });
     }
 
-    fn visit_query(&mut self, path: &mut String) {
-        let Some((resource, query)) = path.split_once('?') else { return };
-        let edited = edit_query_fields(query, &mut |name, value| {
-            if is_credential_name(name)
-                || is_secret_parameter(query, name, value)
-                || is_random_literal(value)
-                || is_mask(value)
-            {
-                self.visit_field(name, value);
+    fn visit_path(&mut self, path: &mut String) {
+        if let Some((resource, query)) = path.split_once('?') {
+            *path = format!("{resource}?{}", self.visit_query(query));
+        }
+        let resource = path.split('?').next().unwrap_or_default();
+        for range in segment_literals(resource).into_iter().rev() {
+            let segment = &path[range.clone()];
+            if is_marked_mask(segment) || is_secret_segment(segment) {
+                self.visit_lookalike("path", path, range);
             }
-        });
-        *path = format!("{resource}?{edited}");
+        }
+    }
+
+    fn visit_query(&mut self, query: &str) -> String {
+        let is_named = |name: &str| is_credential_name(name) || is_password_parameter(query, name);
+        let is_lookalike = |name: &str, value: &str| {
+            is_json_web_token(value) || looks_like_api_key(name, value) || is_random_literal(value)
+        };
+        // These are edited as they are written, because in Base64, `+` is no space.
+        let mut edited = query.to_owned();
+        for field in Vec::from_iter(split_range(query, 0..query.len(), &['&'])).into_iter().rev() {
+            let Some((name, value)) = query[field.clone()].split_once('=') else { continue };
+            let name = percent_decode(name);
+            if is_marked_mask(value)
+                || !is_named(&name) && is_lookalike(&name, &percent_decode(value))
+            {
+                self.visit_lookalike(&name, &mut edited, field.end - value.len()..field.end);
+            }
+        }
+        edit_query_fields(&edited, &mut |name, value| {
+            if is_named(name) || is_mask(value) {
+                self.visit_field(name, value);
+            } else if is_lookalike(name, value) {
+                self.visit_lookalike(name, value, 0..value.len());
+            }
+        })
     }
 
     /// Treats the value that a variant or a setting gives to a path as if it were at that path.
@@ -188,27 +223,89 @@ impl SecretVisitor<'_> {
     }
 }
 
-/// Masks the secrets that `visit` finds, and returns them. Different secrets of one name get
-/// different masks, so that the variants of an experiment stay distinct.
-fn mask_secrets(visit: impl FnOnce(&mut SecretVisitor<'_>)) -> Vec<LiteralSecret> {
-    let mut found = Vec::new();
-    let mut numbers_by_name = BTreeMap::<String, BTreeMap<String, usize>>::new();
-    visit(&mut SecretVisitor::new(&mut |name, secret, style| {
-        if is_mask(secret) {
-            return None;
+/// Gives each secret its mask.
+#[derive(Default)]
+struct Masker {
+    found: Vec<LiteralSecret>,
+    /// Different credentials of one name get different masks, so that the variants of an experiment
+    /// stay distinct.
+    numbers_by_name: BTreeMap<String, BTreeMap<String, usize>>,
+    copy_numbers: BTreeMap<String, usize>,
+    credentials: KnownSecrets,
+}
+
+impl Masker {
+    /// Masks the secrets that `visit` finds in the JSON, their copies, and the copies of the
+    /// `supplied` credentials. Returns all that it has replaced.
+    fn mask_all(
+        json: &mut Value,
+        supplied: &[String],
+        visit: impl Fn(&mut SecretVisitor<'_>, &mut Value),
+    ) -> Vec<LiteralSecret> {
+        let mut masker = Masker::default();
+        // Credentials come first, because a value that repeats one must get no fingerprint.
+        let mut mask_credential = |name: &str, text: &str, style| {
+            (style != MaskStyle::Fingerprint && !is_mask(text))
+                .then(|| masker.mask_credential(name, text, style))
+        };
+        visit(&mut SecretVisitor::new(&mut mask_credential), json);
+        masker.credentials = masker.known_secrets(supplied);
+
+        let mut mask_lookalike = |name: &str, text: &str, style| {
+            (style == MaskStyle::Fingerprint && !is_mask(text))
+                .then(|| masker.mask_other(name, text))
+        };
+        visit(&mut SecretVisitor::new(&mut mask_lookalike), json);
+
+        let known = masker.known_secrets(supplied);
+        edit_free_texts(json, &mut |place, text| {
+            for range in known.find_in(text).into_iter().rev() {
+                let mask = masker.mask_other(place, &text[range.clone()]);
+                text.replace_range(range, &mask);
+            }
+        });
+        masker.found
+    }
+
+    fn known_secrets(&self, supplied: &[String]) -> KnownSecrets {
+        let found = self.found.iter().map(|secret| &secret.value);
+        KnownSecrets::new(found.chain(supplied).map(String::as_str))
+    }
+
+    fn record(&mut self, name: &str, text: &str) {
+        self.found.push(LiteralSecret { name: name.into(), value: text.replace("${$}", "$") });
+    }
+
+    fn mask_credential(&mut self, name: &str, text: &str, style: MaskStyle) -> String {
+        self.record(name, text);
+        style.numbered_mask(number_in(self.numbers_by_name.entry(name.into()).or_default(), text))
+    }
+
+    /// For a value outside the headers and fields that are named like a credential.
+    fn mask_other(&mut self, name: &str, text: &str) -> String {
+        self.record(name, text);
+        let has_credential = |text: &str| !self.credentials.find_in(text).is_empty();
+        match has_credential(text) || has_credential(&percent_decode(text)) {
+            true => copy_mask(number_in(&mut self.copy_numbers, text)),
+            false => fingerprint_mask(text),
         }
-        found.push(LiteralSecret { name: name.into(), value: secret.replace("${$}", "$") });
-        let numbers = numbers_by_name.entry(name.into()).or_default();
-        let next = numbers.len() + 1;
-        Some(style.mask(*numbers.entry(secret.into()).or_insert(next)))
-    }));
-    found
+    }
+}
+
+/// Numbers texts from 1, in the order of their first use.
+fn number_in(numbers: &mut BTreeMap<String, usize>, text: &str) -> usize {
+    let next = numbers.len() + 1;
+    *numbers.entry(text.into()).or_insert(next)
 }
 
 /// Removes the literal secrets from the requests in the JSON of a plan, run or experiment, and
 /// returns them.
 pub fn redact_plan_secrets(json: &mut Value) -> Vec<LiteralSecret> {
-    let mut found = mask_secrets(|visitor| visitor.visit("", json));
+    redact_with_supplied(json, &[])
+}
+
+fn redact_with_supplied(json: &mut Value, supplied: &[String]) -> Vec<LiteralSecret> {
+    let mut found = Masker::mask_all(json, supplied, |visitor, json| visitor.visit("", json));
     remove_gateway_tokens(json, &mut found);
     found
 }
@@ -231,8 +328,17 @@ fn remove_gateway_tokens(json: &mut Value, found: &mut Vec<LiteralSecret>) {
 
 /// Plans, or the settings of an experiment, as a result may contain them.
 pub fn without_secrets<T: Serialize + DeserializeOwned + Default>(settings: T) -> T {
+    without_supplied_secrets(settings, &[])
+}
+
+/// Like [`without_secrets`]. It also masks the credentials that were supplied beside the plan, if the
+/// plan repeats them.
+pub fn without_supplied_secrets<T: Serialize + DeserializeOwned + Default>(
+    settings: T,
+    supplied: &[String],
+) -> T {
     let mut json = serde_json::to_value(&settings).unwrap_or_default();
-    match redact_plan_secrets(&mut json).is_empty() {
+    match redact_with_supplied(&mut json, supplied).is_empty() {
         true => settings,
         // Only texts have changed, so the JSON is valid.
         false => crate::json::from_value(&json).unwrap_or_default(),
@@ -241,22 +347,26 @@ pub fn without_secrets<T: Serialize + DeserializeOwned + Default>(settings: T) -
 
 /// The value of a secret header, without its literal secrets.
 pub fn redact_header(name: &str, value: &str) -> String {
-    let mut value = value.to_string();
-    mask_secrets(|visitor| visitor.visit_header(name, &mut value));
-    value
+    let mut json = Value::from(value);
+    Masker::mask_all(&mut json, &[], |visitor, json| {
+        if let Value::String(value) = json {
+            visitor.visit_header(name, value);
+        }
+    });
+    json.as_str().unwrap_or_default().into()
 }
 
 /// The value for a path of a plan, as text or JSON, without its literal secrets.
 pub fn redact_setting(path: &str, text: &str) -> String {
     // An address with a password is invalid, but its error names the setting.
     if path.contains("nodes") && text.contains('@') {
-        return MaskStyle::Field.mask(1);
+        return MaskStyle::Field.numbered_mask(1);
     }
     let json = crate::json::parse_json::<Value>(text.as_bytes()).ok();
     let json = json.filter(|json| json.is_object() || json.is_array() || json.is_string());
     let is_json = json.is_some();
     let mut value = json.unwrap_or_else(|| text.into());
-    let found = mask_secrets(|visitor| visitor.visit_change(path, &mut value));
+    let found = Masker::mask_all(&mut value, &[], |visitor, json| visitor.visit_change(path, json));
     match value {
         _ if found.is_empty() => text.into(),
         Value::String(text) if !is_json => text,
@@ -287,11 +397,11 @@ pub fn redact_secrets_in_json_text(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// A path without the literal secrets in its query.
+/// A path and its query, without their literal secrets.
 pub fn redact_path(path: &str) -> String {
-    let mut path = path.to_string();
-    mask_secrets(|visitor| visitor.visit_query(&mut path));
-    path
+    let mut request = Value::from_iter([("path", path)]);
+    Masker::mask_all(&mut request, &[], |visitor, json| visitor.visit("", json));
+    request["path"].as_str().unwrap_or_default().into()
 }
 
 /// Receives a field's name, and may change its value.
@@ -604,5 +714,42 @@ mod tests {
             !text.contains("hunter") && text.contains("groceries") && text.contains("red,green"),
             "{text}"
         );
+    }
+
+    const KEY: &str = "Zk3vQ9xL2mN8pR4tW7yB";
+
+    #[test]
+    fn a_lookalike_has_a_fingerprint_and_a_password_has_none() {
+        // The first digits of `printf %s KEY | sha256sum`.
+        let mask = "left-out-e3b96165";
+        for (path, expected) in [
+            (
+                "/hooks/KEY/${key}?a=KEY&next=%2Fb%3Fc%3DKEY",
+                "/hooks/FP/${key}?a=FP&next=%2Fb%3Fc%3DFP",
+            ),
+            ("/a?token=KEY", "/a?token=left-out"),
+            ("/a?passcode=KEY", "/a?passcode=left-out"),
+            ("/a?u=me&p=KEY", "/a?u=me&p=left-out"),
+            ("/KEY?a=KEY&password=KEY", "/left-out-1-copy?a=left-out-1-copy&password=left-out"),
+        ] {
+            let masked = redact_path(&path.replace("KEY", KEY));
+            assert_eq!(masked, expected.replace("FP", mask));
+            assert_eq!(redact_path(&masked), masked);
+        }
+        assert_ne!(redact_path(&format!("/{KEY}")), redact_path(&format!("/{KEY}x")));
+    }
+
+    #[test]
+    fn a_known_secret_is_masked_wherever_the_plan_repeats_it() {
+        let step = |header: &str, [own, supplied]: [&str; 2]| {
+            serde_json::json!({
+                "name": "hunter-22",
+                "request": { "path": format!("/a/{own}"), "headers": { "Authorization": header } },
+                "expect": [{ "contains": format!("key {own}.") }, { "is": { "keys": [supplied] } }],
+            })
+        };
+        let plan = step("Bearer hunter-22", ["hunter-22", "supplied-7"]);
+        let masked = without_supplied_secrets(plan, &["supplied-7".into()]);
+        assert_eq!(masked, step("left out", ["left-out-1-copy", "left-out-2-copy"]));
     }
 }

@@ -2,7 +2,9 @@
 
 use std::ops::Range;
 
-use crate::id_forms::{is_literal_id, is_random_id};
+use crate::id_forms::{is_literal_id, is_random_id, is_random_in_mixed_case};
+use crate::protocol::percent_decode;
+use crate::url_parts::{UrlParts, has_scheme};
 
 /// Words that, before `key` or `token`, indicate data rather than a secret.
 const NON_SECRET_QUALIFIERS: [&str; 30] = [
@@ -174,11 +176,14 @@ pub fn is_secret_header(name: &str) -> bool {
 }
 
 pub fn is_secret_parameter(query: &str, name: &str, value: &str) -> bool {
-    // InfluxDB 1 has user and password in `u` and `p`.
-    let is_password = name == "p" && query.split('&').any(|pair| pair.starts_with("u="));
     is_literal_secret(name, value)
-        || (is_password && is_literal(value))
+        || (is_password_parameter(query, name) && is_literal(value))
         || looks_like_api_key(name, value)
+}
+
+/// InfluxDB 1 has user and password in `u` and `p`.
+pub(super) fn is_password_parameter(query: &str, name: &str) -> bool {
+    name == "p" && query.split('&').any(|pair| pair.starts_with("u="))
 }
 
 /// Whether a literal in a query is long and random enough to be a key, whatever its name is.
@@ -186,17 +191,39 @@ pub(super) fn is_random_literal(value: &str) -> bool {
     const MIN_MIXED_CHARS: usize = 12;
     /// A shorter one may be a number, a date or a word.
     const MIN_HEX_CHARS: usize = 20;
+    /// Twelve bytes.
+    const MIN_BASE64_CHARS: usize = 16;
+    let value = value.trim_end_matches('=');
+    let is_base64 = value.len() >= MIN_BASE64_CHARS
+        && value.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+/-_".contains(&byte))
+        && is_random_in_mixed_case(value);
     let has = |is: fn(&u8) -> bool| value.as_bytes().iter().any(is);
     let is_hex = value.len() >= MIN_HEX_CHARS && is_literal_id(value);
     let is_mixed = value.len() >= MIN_MIXED_CHARS
         && value.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
         && (value.split(['-', '_', '.']).any(is_random_id));
-    has(u8::is_ascii_digit) && has(u8::is_ascii_alphabetic) && (is_hex || is_mixed)
+    is_base64 || has(u8::is_ascii_digit) && has(u8::is_ascii_alphabetic) && (is_hex || is_mixed)
+}
+
+/// Whether a segment of a path has a random key, as that of a webhook does. A
+/// host name or a file's extension is judged by its parts.
+pub(crate) fn is_secret_segment(segment: &str) -> bool {
+    const MIN_KEY_CHARS: usize = 20;
+    let is_key = |part: &str| {
+        part.len() >= MIN_KEY_CHARS && !is_literal_id(part) && is_random_in_mixed_case(part)
+    };
+    segment.len() >= MIN_KEY_CHARS && percent_decode(segment).split('.').any(is_key)
+}
+
+/// The literal parts of a path's segments, in order. `path` has no query, and may be a whole URL.
+pub(super) fn segment_literals(path: &str) -> Vec<Range<usize>> {
+    let origin = if has_scheme(path) { UrlParts::new(path).before_path } else { "" };
+    split_range(&blank_placeholders(path), origin.len()..path.len(), &['/', '\0']).collect()
 }
 
 /// Whether a parameter with an ambiguous name has an API key as its value: a long mix of letters
 /// and digits. IDs have letters of only one case.
-fn looks_like_api_key(name: &str, value: &str) -> bool {
+pub(super) fn looks_like_api_key(name: &str, value: &str) -> bool {
     let has = |is: fn(&u8) -> bool| value.bytes().any(|b| is(&b));
     let is_random = value.len() >= MIN_API_KEY_CHARS
         && value.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b))
@@ -242,7 +269,7 @@ const MIN_AFFIX_BYTES: usize = 6;
 const PLACEHOLDER_FILL: &str = "\0";
 
 /// The text with its placeholders blanked out, and its other bytes in their places.
-fn blank_placeholders(text: &str) -> String {
+pub(super) fn blank_placeholders(text: &str) -> String {
     let mut parts = text.split("${");
     let start = parts.next().unwrap_or_default().to_string();
     parts.fold(start, |out, part| match part.split_once('}') {
@@ -259,7 +286,7 @@ pub fn has_placeholder(text: &str) -> bool {
 }
 
 /// The parts of `text[range]` between the separators.
-fn split_range<'a>(
+pub(super) fn split_range<'a>(
     text: &'a str,
     range: Range<usize>,
     separators: &'a [char],
@@ -348,6 +375,35 @@ mod tests {
                 proptest::prop_assert!(ranges.is_sorted_by(|a, b| a.end <= b.start));
             }
         }
+    }
+
+    #[test]
+    fn keys_in_paths_and_queries_differ_from_names_and_ids() {
+        for key in [
+            "Zk3vQ9xL2mN8pR4tW7yB",
+            "bot12:AAH-dqTcvCH1vGWJxfSeofSAs0K5",
+            "Zk3vQ9xL2mN8pR4tW7yB.png",
+        ] {
+            assert!(is_secret_segment(key), "{key}");
+        }
+        for other in [
+            "Zk3vQ9xL2mN8pR4tW7y",
+            "550e8400-e29b-41d4-A716-446655440000",
+            "4143d3a9f0e1d2c3b4a5968778695a4b3c2d1e0f",
+            "01ARZ3NDEKTSV4RRFFQ69G5FAV",
+            "Ec2-3-91-200-15.Compute-1.example.com",
+            "getOrdersByUserIdAndDate",
+            "iPhone-15-Pro-Max-256GB-Blue",
+            "Windows10_x64_22H2_en-US.iso",
+        ] {
+            assert!(!is_secret_segment(other), "{other}");
+        }
+        assert!(["q7/Zk3v+Q9xL/2mN8p+R4tW==", "Zk3vQ9xL2mN8="].into_iter().all(is_random_literal));
+        assert!(
+            !["Samsung+Galaxy+S24+Ultra+5G", "docs/v2/ReadMe2024"]
+                .into_iter()
+                .any(is_random_literal)
+        );
     }
 
     #[test]
