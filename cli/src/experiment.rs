@@ -11,12 +11,14 @@ use fwit_plan::json;
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::plan::split::check_rate_per_part;
 use fwit_plan::plan::{Plan, validate_plan};
+use fwit_run_file::timeline::RunEndReason;
 use fwit_view_model::library::run_file_name;
 
 use crate::browsers::{self, BrowserOutcomes, BrowserStopHandle};
 use crate::checkpoint::CheckpointFile;
 use crate::ci_reports::{CiReports, ReportedResult};
 use crate::exit::ExitOutcome;
+use crate::experiment_secrets::{KeptValues, apply_secret_flags, require_all_secrets};
 use crate::faults::ShellFaultInjector;
 use crate::files::{self, OpenedItem};
 use crate::flags::ExperimentFlags;
@@ -47,6 +49,9 @@ pub fn run_experiment(mut flags: ExperimentFlags, reports: &CiReports) -> Result
     let (mut file, inputs) = load_experiment(&flags)?;
     flags.browsers.data.from_target = inputs;
     apply_design_flags(&mut file, &flags)?;
+    let kept_values = KeptValues::for_experiment(&file);
+    kept_values.restore(&mut file)?;
+    require_all_secrets(&file)?;
 
     check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
     let sender = &flags.native.sender;
@@ -62,30 +67,57 @@ pub fn run_experiment(mut flags: ExperimentFlags, reports: &CiReports) -> Result
     let stop = BrowserStopHandle::default();
     let interrupt = stop_load_on_interrupt(&progress, &stop, &faults)?;
 
+    if checkpoint.is_enabled() {
+        kept_values.save(&file);
+    }
     let finished = if file.base.cluster.sim.is_some() {
-        let result = simulate::run_simulated_experiment(&file, &interrupt, &progress)?;
-        FinishedExperiment::without_browsers(result)
+        simulate::run_simulated_experiment(&file, &interrupt, &progress)
+            .map(FinishedExperiment::without_browsers)
     } else if flags.native.native {
-        let config = NativeClientConfig::new(sender, &flags.browsers)?
-            .with_checkpoint(&checkpoint)
-            .with_request_log(&flags.native.log)?
-            .with_faults(faults);
-        let result = native_load::run_experiment_natively(
-            &file,
-            &config,
-            &|_| Ok(()),
-            &interrupt,
-            &progress,
-        )?;
-        FinishedExperiment::without_browsers(result)
+        run_natively(&file, &flags, &checkpoint, faults, &interrupt, &progress)
     } else {
-        let (file, browser_outcomes) =
-            browsers::run_experiment_in_browsers(&file, &flags.browsers, &stop, &progress)?;
-        let view = fwit_analysis::experiment::analyze_experiment(&file)?;
-        FinishedExperiment { file, view, browser_outcomes }
+        run_in_browsers(&file, &flags, &stop, &progress)
     };
+    let can_be_resumed = match &finished {
+        Ok(finished) => {
+            finished.file.ended != Some(RunEndReason::Completed) || finished.file.problem.is_some()
+        }
+        Err(_) => checkpoint.was_written() || file.ended.is_some(),
+    };
+    if !can_be_resumed {
+        kept_values.remove();
+    }
+    let finished = finished?;
     progress.finish_and_clear();
     report_result(finished, &flags, &checkpoint, &interrupt, &progress, reports)
+}
+
+fn run_natively(
+    file: &ExperimentFile,
+    flags: &ExperimentFlags,
+    checkpoint: &CheckpointFile,
+    faults: ShellFaultInjector,
+    interrupt: &InterruptFlag,
+    progress: &ProgressReporter,
+) -> Result<FinishedExperiment> {
+    let config = NativeClientConfig::new(&flags.native.sender, &flags.browsers)?
+        .with_checkpoint(checkpoint)
+        .with_request_log(&flags.native.log)?
+        .with_faults(faults);
+    native_load::run_experiment_natively(file, &config, &|_| Ok(()), interrupt, progress)
+        .map(FinishedExperiment::without_browsers)
+}
+
+fn run_in_browsers(
+    file: &ExperimentFile,
+    flags: &ExperimentFlags,
+    stop: &BrowserStopHandle,
+    progress: &ProgressReporter,
+) -> Result<FinishedExperiment> {
+    let (file, browser_outcomes) =
+        browsers::run_experiment_in_browsers(file, &flags.browsers, stop, progress)?;
+    let view = fwit_analysis::experiment::analyze_experiment(&file)?;
+    Ok(FinishedExperiment { file, view, browser_outcomes })
 }
 
 /// Saves, evaluates and prints the experiment.
@@ -151,6 +183,7 @@ fn load_experiment(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedI
             return Ok((stickiness_experiment(&plan), inputs));
         }
     };
+    apply_secret_flags(&mut file, &flags.secret)?;
     let base = validate_plan(&file.base)
         .map_err(|problems| validation_error(&format!("the base plan of {name}"), &problems))?;
     let Target { plan, inputs } =

@@ -24,6 +24,7 @@ mod demo;
 mod demo_latency;
 mod exit;
 mod experiment;
+mod experiment_secrets;
 mod export;
 mod faults;
 mod file_groups;

@@ -111,6 +111,9 @@ pub struct ExperimentFlags {
     /// file's]
     #[arg(long, value_name = "TIME", value_parser = whole_seconds(0..=u32::MAX))]
     pub period: Option<u32>,
+    /// The value of a secret that a saved experiment has only as a mask. May be repeated
+    #[arg(long, value_name = "NAME=VALUE")]
+    pub secret: Vec<String>,
     /// Print the result as JSON. Everything else goes to standard error
     #[arg(long)]
     pub json: bool,
