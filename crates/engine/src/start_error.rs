@@ -33,7 +33,8 @@ pub enum RunStartError {
     /// The login is at this origin, which the user has not confirmed.
     #[error("The login would send the credentials to {0}, which is not one of the plan's nodes.")]
     UntrustedLogin(String),
-    /// An input is missing, or the login, the setup or the preloading failed. Contains the message.
+    /// An input is missing, the nodes are of different clusters, or the login, the setup or the preloading
+    /// failed. Contains the message.
     #[error("{0}")]
     Preparation(String),
 }

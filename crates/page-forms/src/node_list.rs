@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fwit_engine::cluster::members::describe_different_clusters;
 use fwit_engine::diagnostics::connection_check::{AddressProbeResult, FindingSeverity};
 use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
@@ -98,7 +99,13 @@ impl NodeProbeResults {
         let lines =
             causes.into_iter().map(|(cause, names)| format!("{}: {cause}", join_with_and(&names)));
         let no_leader = self.lacks_leader(draft).then(|| NO_LEADER_MESSAGE.into());
-        lines.chain(no_leader).reduce(|text, line| text + "\n" + &line)
+        let clusters = self
+            .nodes(draft)
+            .filter_map(|node| Some((node.shown_name, node.probe?.facts()?.cluster.clone()?)));
+        lines
+            .chain(no_leader)
+            .chain(describe_different_clusters(clusters))
+            .reduce(|text, line| text + "\n" + &line)
     }
 
     /// Whether all nodes were probed, and none of those that gave their status knows a leader.

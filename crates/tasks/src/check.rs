@@ -13,7 +13,7 @@ use fwit_engine::environment::{
 use fwit_engine::identity::authenticator::with_api_key;
 use fwit_plan::plan::{BaseUrl, NodeConfig, Plan};
 use fwit_plan::protocol::{NodeStatus, Protocol};
-use fwit_plan::secret::Redactor;
+use fwit_plan::secret::{Redactor, fingerprint};
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
 
@@ -247,5 +247,6 @@ fn record_response(
     // After a redirect, the status is that of another node.
     let status = status.filter(|_| facts.redirects_to.is_none()).unwrap_or_default();
     facts.node = status.name.map(|name| redactor.redact(&name.into()));
+    facts.cluster = status.cluster_id.as_deref().map(fingerprint);
     facts.role = status.is_leader.map(|leads| if leads { "leader" } else { "follower" }.into());
 }

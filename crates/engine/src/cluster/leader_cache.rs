@@ -103,9 +103,19 @@ pub struct NodeReports {
     leader_ever_reported: Cell<bool>,
     /// Whether the address of a node leads to several members.
     has_shared_address: Cell<bool>,
+    /// The ID of the cluster in each node's latest status.
+    cluster_ids: RefCell<BTreeMap<u16, String>>,
 }
 
 impl NodeReports {
+    pub(super) fn record_cluster_id(&self, node: u16, id: &str) {
+        self.cluster_ids.borrow_mut().insert(node, id.into());
+    }
+
+    pub(super) fn cluster_ids(&self) -> BTreeMap<u16, String> {
+        self.cluster_ids.borrow().clone()
+    }
+
     pub(super) fn record_no_redirect(&self, node: u16, raft_address: &str) {
         self.not_redirecting.borrow_mut().insert((node, raft_address.into()));
     }

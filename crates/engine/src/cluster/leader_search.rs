@@ -11,6 +11,7 @@ use fwit_plan::protocol::Protocol;
 use fwit_plan::secret::ForeignText;
 use fwit_quantities::units::Micros;
 
+use super::members::describe_different_clusters;
 use super::node_probe::{NodeProbe, StatusConnection};
 use crate::environment::{Clock, RedirectMode, Transport, TransportRequest, with_timeout};
 use crate::identity::authenticator::Authenticator;
@@ -67,17 +68,26 @@ impl<'a, T: Transport, C: Clock> LeaderSearch<'a, T, C> {
     /// one.
     ///
     /// # Errors
-    /// If a leader is only known at an origin to which no requests may go.
+    /// If the nodes belong to different clusters, or a leader is only known at an origin to which no
+    /// requests may go.
     pub async fn find_initial_leader(&self) -> Result<Option<u16>, RunStartError> {
         let mut leader = self.find_leader_from_statuses(StatusWait::AllNodes).await;
         if self.is_only_address_shared().await {
             leader = self.find_leader_from_statuses(StatusWait::AllNodes).await;
         }
+        self.require_one_cluster()?;
         let untrusted_leaders = self.routing.trust.borrow().untrusted_leaders().to_vec();
         if leader.is_none() && !untrusted_leaders.is_empty() {
             return Err(RunStartError::Untrusted(untrusted_leaders));
         }
         Ok(leader)
+    }
+
+    /// Fails if the statuses so far are from different clusters.
+    pub(crate) fn require_one_cluster(&self) -> Result<(), RunStartError> {
+        let ids = self.routing.node_reports.cluster_ids().into_iter();
+        let nodes = ids.map(|(node, id)| (self.routing.node_name(node), id));
+        describe_different_clusters(nodes).map(RunStartError::Preparation).map_or(Ok(()), Err)
     }
 
     /// A plan's only address is often a load balancer. Simultaneous requests need their own connections,

@@ -1,5 +1,6 @@
 //! Finds the addresses that lead to several members of the cluster, as a load balancer's does. The
-//! role in such a status says nothing about the member that gets the next request.
+//! role in such a status says nothing about the member that gets the next request. It also finds
+//! nodes that are members of different clusters.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -44,6 +45,26 @@ impl MembersByNode {
         let nodes = self.0.borrow();
         nodes.get(&node).filter(|members| members.are_several).map(|it| it.ids.len() as u32)
     }
+}
+
+/// `nodes` are names, each with the ID of its cluster. `None` if they all have the same.
+pub fn describe_different_clusters(
+    nodes: impl IntoIterator<Item = (String, String)>,
+) -> Option<String> {
+    let mut clusters = Vec::<(String, String)>::new();
+    for (name, id) in nodes {
+        match clusters.iter_mut().find(|(known, _)| *known == id) {
+            Some((_, names)) => *names += &format!(", {name}"),
+            None => clusters.push((id, name)),
+        }
+    }
+    let groups = Vec::from_iter(clusters.iter().map(|(_, names)| format!("({names})")));
+    (groups.len() > 1).then(|| {
+        format!(
+            "These nodes belong to different clusters: {}. Keep only the nodes of one cluster.",
+            groups.join(" and ")
+        )
+    })
 }
 
 #[cfg(test)]

@@ -211,6 +211,9 @@ impl<'a, T: Transport, C: Clock> NodeProbe<'a, T, C> {
             leadership.require_votes(topology.nodes.len());
             self.routing.node_reports.record_named_leader(leader);
         }
+        if let Some(id) = &status.cluster_id {
+            self.routing.node_reports.record_cluster_id(node, id);
+        }
         self.routing.node_reports.record_membership(node, !status.is_non_member);
         self.faults.set_unsupported(status.lacks_faults);
         leadership.record_leader_report(node, leader, status.term, self.clock.now());
@@ -299,9 +302,17 @@ impl<'a, T: Transport, C: Clock> NodeProbe<'a, T, C> {
         }
     }
 
+    /// The number of the cluster's nodes. Without a leader, a server that a redirect has led to is none.
+    pub fn cluster_size(&self) -> usize {
+        match self.protocol.names_leader() {
+            true => self.routing.topology.borrow().nodes.len(),
+            false => self.plan.cluster.nodes.len(),
+        }
+    }
+
     /// The nodes that respond to a status request.
     pub async fn find_reachable_nodes(&self) -> Vec<u16> {
-        let nodes = 0..self.routing.topology.borrow().nodes.len() as u16;
+        let nodes = 0..self.cluster_size() as u16;
         let reachable =
             join_all(nodes.map(|node| async move { (node, self.is_node_reachable(node).await) }));
         reachable

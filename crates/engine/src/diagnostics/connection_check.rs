@@ -45,6 +45,8 @@ pub struct AddressProbeResult {
     pub knows_leader: bool,
     /// The node's own name, if its status has one.
     pub node: Option<String>,
+    /// A fingerprint of the ID of its cluster, if its status has one.
+    pub cluster: Option<String>,
     /// The response fits the protocol.
     #[serde(rename = "dialect_fits")]
     pub protocol_fits: bool,

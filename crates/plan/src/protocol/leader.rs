@@ -28,6 +28,8 @@ pub struct NodeStatus {
     pub term: Option<u64>,
     /// Its ID, as the requests of faults need it, if reported.
     pub id: Option<String>,
+    /// The ID of its cluster, if reported.
+    pub cluster_id: Option<String>,
 }
 
 impl NodeStatus {
@@ -52,6 +54,7 @@ pub(super) struct LeaderDiscovery {
     pub host: Option<ValueExtractor>,
     pub term: Option<ValueExtractor>,
     pub id: Option<ValueExtractor>,
+    pub cluster_id: Option<ValueExtractor>,
     pub redirect_probe: Option<RequestTemplate>,
 }
 
@@ -70,6 +73,7 @@ impl LeaderDiscovery {
             host: None,
             term: None,
             id: None,
+            cluster_id: None,
             redirect_probe: None,
         }
     }
@@ -83,6 +87,16 @@ impl Protocol {
     /// Whether nodes report the leader. If not, fwit does not search for it.
     pub fn supports_leader_discovery(&self) -> bool {
         self.file.has_leader()
+    }
+
+    /// Whether a node's status has the ID of its cluster.
+    pub fn reports_cluster_id(&self) -> bool {
+        self.leader.cluster_id.is_some()
+    }
+
+    /// Whether a node can send a request on to a leader: by its status, or by a hint in a rejection.
+    pub fn names_leader(&self) -> bool {
+        self.supports_leader_discovery() || self.file.hint.is_some()
     }
 
     /// A request that changes nothing and that followers redirect to the leader, so the response
@@ -123,6 +137,7 @@ impl Protocol {
         let leader_host = extract_field(&leader.host);
         let term = extract_field(&leader.term).and_then(|term| term.parse().ok());
         let id = extract_field(&leader.id);
+        let cluster_id = extract_field(&leader.cluster_id);
         let leader_id = extract_field(&leader.leader_id);
         let is_following =
             leader.is_following.as_ref().is_some_and(|follows| follows.matches(body));
@@ -140,6 +155,7 @@ impl Protocol {
             leader_host,
             term,
             id,
+            cluster_id,
         })
     }
 

@@ -226,6 +226,8 @@ impl ProtocolCompiler {
             host: self.compile_pointer_extractor("leader.host_at", spec.host_at.as_ref()),
             term: self.compile_pointer_extractor("leader.term_at", spec.term_at.as_ref()),
             id: self.compile_pointer_extractor("leader.id_at", spec.id_at.as_ref()),
+            cluster_id: self
+                .compile_pointer_extractor("leader.cluster_at", spec.cluster_at.as_ref()),
             redirect_probe: redirected.flatten(),
         };
         let requests = [&leader.request].into_iter().chain(&leader.redirect_probe);

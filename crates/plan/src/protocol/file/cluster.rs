@@ -51,6 +51,9 @@ pub struct LeaderDiscoverySpec {
     /// A pointer to the node's ID, as the requests of faults need it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub id_at: Option<String>,
+    /// A pointer to the ID of the node's cluster. Nodes with different ones are refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_at: Option<String>,
     /// A pointer to the node's term: a whole number, also as a string.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub term_at: Option<String>,
