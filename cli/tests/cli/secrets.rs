@@ -524,3 +524,84 @@ fn a_run_of_an_earlier_release_is_masked_when_it_is_exported() {
     let [old, new] = [old, new].map(|text| fwit_run_file::read_run_file(text.as_bytes()).unwrap());
     assert!(RunSettings::from_plan(&old.plan).is_same_as(&RunSettings::from_plan(&new.plan)));
 }
+
+#[test]
+fn a_redirect_to_a_trusted_origin_goes_without_credentials() {
+    let (api, files) = (RestApi::default(), RestApi::default());
+    let (url, files_url) = (api.serve(), files.serve());
+    let base = files_url.clone();
+    api.respond_instead(move |request, _| {
+        let (status, path) = match request.path.split('?').next()? {
+            "/other" => (302, "/file"),
+            same => (307, same),
+        };
+        Some((status, json!({ "location": format!("{base}{path}") })))
+    });
+    let folder = TempDir::new().unwrap();
+    let paths = ["/other", "/same", "/same?api_key=Literal7query"];
+    for path in paths {
+        let flags = format!("{} -n 2 -c 1 --trust {files_url}", shell_words::join(HEADER_FLAGS));
+        let printed = crate::run_line(folder.path(), &format!("run '{url}{path}' {flags}"));
+        assert_eq!(printed.code, 0, "{printed:?}");
+    }
+    assert!(
+        api.state().requests.iter().all(|request| request.headers["x-api-key"] == "Unsaved7header")
+    );
+    let received = &files.state().requests;
+    assert_eq!(received.len(), 2 * paths.len());
+    assert_eq!(secrets_in(&format!("{received:?}")), [""; 0]);
+}
+
+#[test]
+fn an_experiment_is_resumed_with_its_kept_values_and_the_supplied_credentials() {
+    const CODE: &str = "Zk3vQ9xL+2mN8pR4tW7yB%3D%3D";
+    let api = RestApi::default();
+    let url = api.serve();
+    let (folder, state) = (TempDir::new().unwrap(), TempDir::new().unwrap());
+    let command = |args: &[&str]| {
+        let mut command = fwit_command(&folder, &[&["experiment", "--native"], args].concat());
+        command.env("XDG_STATE_HOME", state.path()).stdout(Stdio::null());
+        command
+    };
+    let run_until_first_request = |args: &[&str]| {
+        api.state().requests.clear();
+        let mut child = command(args).stderr(Stdio::null()).spawn().unwrap();
+        crate::interruptions::wait_until(|| !api.state().requests.is_empty());
+        std::process::Command::new("sh")
+            .args(["-c", &format!("kill -INT {}", child.id())])
+            .status()
+            .unwrap();
+        child.wait().unwrap();
+        api.state().requests[0].path.clone()
+    };
+    let query = format!("?code={CODE}&password=Literal7");
+    let [a, b] = ["a", "b"].map(|name| format!("{url}/{name}{query}"));
+    run_until_first_request(&[&a, &b, "-c", "1", "-o", "e.json"]);
+    let saved = fs::read_to_string(folder.path().join("e.json")).unwrap();
+    assert!(!saved.contains("Zk3vQ9xL") && !saved.contains(LITERAL));
+    let mut kept = fs::read_dir(state.path().join("fwit/experiments")).unwrap();
+    assert!(!fs::read_to_string(kept.next().unwrap().unwrap().path()).unwrap().contains(LITERAL));
+
+    let error_of =
+        |args: &[&str]| String::from_utf8(command(args).output().unwrap().stderr).unwrap();
+    let error = error_of(&["e.json"]);
+    assert!(error.contains("password=VALUE") && !error.contains("“code"), "{error}");
+    let secret = ["--secret", "password=Literal7"];
+    assert!(run_until_first_request(&["e.json", secret[0], secret[1]]).ends_with(&query));
+
+    fs::write(folder.path().join("moved.json"), saved.replace("127.0.0.1", "localhost")).unwrap();
+    assert!(error_of(&["moved.json", secret[0], secret[1]]).contains("“code"));
+}
+
+#[test]
+fn a_failed_expectation_does_not_quote_the_secret_that_it_repeats() {
+    let folder = TempDir::new().unwrap();
+    let key = "Literal7header";
+    let step =
+        json!({ "get": "/a", "headers": { "X-Api-Key": key }, "expect": { "contains": key } });
+    write_flow(folder.path(), &RestApi::default().serve(), &step);
+    let printed = crate::run_line(folder.path(), "run flow.json -o run.json");
+    let saved = fs::read_to_string(folder.path().join("run.json")).unwrap();
+    assert!(printed.text.contains("expected the body to contain"), "{printed:?}");
+    assert_eq!(secrets_in(&(printed.text + &saved)), [""; 0]);
+}

@@ -16,6 +16,7 @@ use fwit_plan::protocol::{
     EventStreamKind, EventSubscription, Login, Protocol, ProtocolRequest, RequestHeaders,
     SET_COOKIE,
 };
+use fwit_plan::secret::{is_literal_secret, is_secret_header};
 use fwit_plan::url_parts::{UrlParts, split_origin_and_path};
 use fwit_stats::random::RandomStream;
 
@@ -125,6 +126,9 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         call: &TransportRequest<'_>,
     ) -> Result<TransportResponse, TransportError> {
         self.session.count_sent_request();
+        if self.plan.cluster.withholds_credentials_from(call.base) {
+            return Box::pin(self.send_anonymously(call)).await;
+        }
         let adds_headers = self.session.has_credentials(self.protocol)
             || self.keeps_cookies
             || !call.request.headers.paths_on_node.is_empty();
@@ -132,6 +136,27 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
             true => Box::pin(self.send_authorized(call)).await,
             false => self.transport.send(call).await,
         }
+    }
+
+    /// Also leaves out the credentials that are written into the request's own headers.
+    async fn send_anonymously(
+        self,
+        call: &TransportRequest<'_>,
+    ) -> Result<TransportResponse, TransportError> {
+        let key_header = self.protocol.source_file().auth.as_ref().map(|auth| &auth.header);
+        let mut list = call.request.headers.list.clone();
+        list.retain(|(name, value)| {
+            !is_secret_header(name)
+                && !is_literal_secret(name, value)
+                && key_header.is_none_or(|header| !header.eq_ignore_ascii_case(name))
+        });
+        let headers = RequestHeaders {
+            captured: call.request.headers.captured.clone(),
+            is_anonymous: true,
+            ..RequestHeaders::new(None, list)
+        };
+        let request = call.request.with_headers(&headers);
+        self.transport.send(&TransportRequest { request: &request, ..*call }).await
     }
 
     async fn send_authorized(

@@ -176,14 +176,17 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
     ) -> Option<Box<MovedRequest>> {
         let operation = first.operation;
         let location = reply.location.as_ref()?.unmasked();
-        let method = method_after_redirect(
-            base,
-            request,
-            reply.status,
-            location,
-            first.keeps_cookies(&self.run.protocol),
-        )?;
         let (origin, path) = split_origin_and_path(location)?;
+        let keeps_cookies = first.keeps_cookies(&self.run.protocol);
+        // Another node gets the request with its own query, but that may have a key.
+        let leaves_query_behind = || {
+            request.path.contains('?')
+                && !path.contains('?')
+                && is_same_request(location, request)
+                && self.run.plan.cluster.withholds_credentials_from(origin)
+        };
+        let method = method_after_redirect(base, request, reply.status, location, keeps_cookies)
+            .or_else(|| leaves_query_behind().then_some(request.method))?;
         let keeps_body = method == request.method;
         let is_same_origin = split_origin_and_path(base)?.0 == origin;
         let may_name_leader = !is_same_origin || !keeps_body || ends_with_path(location, request);

@@ -148,11 +148,25 @@ const FIELD_PATH: &str = "cluster.trusted_origins";
 impl ClusterConfig {
     /// All origins to which an API key may be sent.
     pub fn allowed_api_key_origins(&self) -> BTreeSet<BaseUrl> {
-        let nodes = self
-            .nodes
+        self.node_addresses().chain(&self.trusted_origins).map(BaseUrl::without_path).collect()
+    }
+
+    /// Whether credentials must not go to a base URL. A trusted origin gets them only as the leader,
+    /// or with the login.
+    pub fn withholds_credentials_from(&self, base: &str) -> bool {
+        let is_at_node = |base: BaseUrl| {
+            let origin = base.without_path();
+            self.node_addresses().any(|address| address.without_path() == origin)
+        };
+        !self.trusted_origins.is_empty()
+            && !self.protocol.names_leader()
+            && !BaseUrl::parse(base).is_ok_and(is_at_node)
+    }
+
+    fn node_addresses(&self) -> impl Iterator<Item = &BaseUrl> {
+        self.nodes
             .iter()
-            .flat_map(|n| std::iter::once(&n.url).chain(&n.extra_addresses).chain(&n.admin));
-        nodes.chain(&self.trusted_origins).map(BaseUrl::without_path).collect()
+            .flat_map(|n| std::iter::once(&n.url).chain(&n.extra_addresses).chain(&n.admin))
     }
 
     /// Adds trusted origins. Each is written as an address such as `http://10.0.0.9:7101`.
