@@ -157,6 +157,15 @@ impl OperationHistory {
         self.value_locations.record_write(key, value);
     }
 
+    /// Every request is given a key, but one that does not address it says nothing about it.
+    pub(super) fn tracks(&self, operation: &Operation, kind: OperationKind) -> bool {
+        self.is_enabled
+            && operation.kind == kind
+            && (operation.sends_key()
+                || operation.named_pool().is_some()
+                || operation.key_source().is_some())
+    }
+
     /// Records that a write is being sent. `None` if it is not tracked.
     pub(crate) fn record_write_start(
         &mut self,
@@ -165,7 +174,7 @@ impl OperationHistory {
         value: &str,
         write: TimedOperation,
     ) -> Option<WriteInProgress> {
-        if !self.is_enabled || operation.kind != OperationKind::Write {
+        if !self.tracks(operation, OperationKind::Write) {
             return None;
         }
         let number = self.next_write_number;
@@ -205,7 +214,7 @@ impl OperationHistory {
         node: u16,
         at: Micros,
     ) {
-        if !self.is_enabled || operation.kind != OperationKind::Write {
+        if !self.tracks(operation, OperationKind::Write) {
             return;
         }
         // After a delete that found nothing, the key does not exist either. This also happens when
@@ -270,7 +279,7 @@ impl OperationHistory {
         found: ObservedValue,
     ) {
         let (KeySelection::Any(pool) | KeySelection::Known(pool)) = operation.key else { return };
-        if !self.is_enabled || operation.kind != OperationKind::Read {
+        if !self.tracks(operation, OperationKind::Read) {
             return;
         }
 

@@ -44,7 +44,9 @@ impl<'a, T: Transport> HistoryRecorder<'a, T> {
         let node = exchange.node;
         let Some(operation) = self.protocol.operations().get(request.op) else { return };
         // Keys from responses are recorded when they are captured.
-        if !self.recording.history.borrow().is_enabled() || operation.key_source().is_some() {
+        if !self.recording.history.borrow().tracks(operation, operation.kind)
+            || operation.key_source().is_some()
+        {
             return;
         }
         let value = exchange

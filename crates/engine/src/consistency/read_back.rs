@@ -7,6 +7,7 @@ pub(crate) mod initial_counters;
 mod replicas;
 mod verdicts;
 
+use std::collections::BTreeSet;
 use std::future::Future;
 use std::pin::pin;
 
@@ -257,18 +258,32 @@ impl<'a, T: Transport, C: Clock> ReadBack<'a, T, C> {
     /// The leader, or every reachable node if the protocol has none or it can't be identified.
     async fn find_read_back_nodes(&self) -> Vec<u16> {
         if !self.protocol.supports_leader_discovery() {
-            return self.probe.find_reachable_nodes().await;
+            return self.find_responding_nodes().await;
         }
         for _ in 0..MAX_LEADER_SEARCHES {
             if let Some(leader) = self.leader_search.find_leader(self.clock.now()).await {
                 return vec![leader];
             }
             if self.routing.node_reports.is_leader_hidden() {
-                return self.probe.find_reachable_nodes().await;
+                return self.find_responding_nodes().await;
             }
             self.clock.sleep_until(self.clock.now() + LEADER_SEARCH_INTERVAL).await;
         }
         Vec::new()
+    }
+
+    /// One failed status request does not show that a node is down, so it gets a second one. While no
+    /// node responds, they get as many as a read has attempts.
+    async fn find_responding_nodes(&self) -> Vec<u16> {
+        let mut nodes = BTreeSet::from_iter(self.probe.find_reachable_nodes().await);
+        for attempt in 1..MAX_ATTEMPTS {
+            if nodes.len() == self.probe.cluster_size() || attempt > 1 && !nodes.is_empty() {
+                break;
+            }
+            self.clock.sleep_until(self.clock.now() + LEADER_SEARCH_INTERVAL).await;
+            nodes.extend(self.probe.find_reachable_nodes().await);
+        }
+        Vec::from_iter(nodes)
     }
 
     /// The items to read back. Adds those that can't be checked to the result.

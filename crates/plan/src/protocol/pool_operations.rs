@@ -34,6 +34,7 @@ impl Protocol {
         self.operations.iter().position(|op| {
             op.kind == OperationKind::Read
                 && op.key == KeySelection::Known(pool)
+                && (op.sends_key() || op.named_pool().is_some())
                 && op.pass_names.is_empty()
         })
     }
