@@ -1,6 +1,8 @@
 //! Describes a run's keys, their owners and its withheld requests for the result, without secrets.
 
-use fwit_plan::plan::{BaseUrl, RowOrder};
+use std::collections::BTreeSet;
+
+use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::Protocol;
 use fwit_run_file::text_format::format_count_with_noun;
 
@@ -83,23 +85,24 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
 
     /// A note for each data file whose rows were used more than once, or by several clients.
     pub fn describe_repeated_rows(&self) -> Vec<String> {
-        let clients = u64::from(self.run.identities.owner_count());
         let mut notes = Vec::new();
+        let inputs = &self.run.session.inputs;
         for name in self.run.plan.cluster.protocol.data_file_names() {
-            let Some(file) = self.run.session.inputs.file(name) else { continue };
-            let Some(rows) = file.table.as_ref().map(|table| table.row_count() as u64) else {
-                continue;
-            };
+            let Some(file) = inputs.file(name) else { continue };
+            let Some(table) = &file.table else { continue };
+            let is_divided = (table.row_count() as u64) < file.entry.rows;
+            let owner = if is_divided { "A part's share of the file" } else { "The file" };
+            let rows = format_count_with_noun(table.row_count() as u64, "row");
+            let clients = self.run.identities.clients.iter();
+            let used = Vec::from_iter(clients.filter_map(|client| client.used_row(name)));
             if self.run.session.data_usage.has_reused_row(name) {
                 notes.push(format!(
-                    "Rows of “{name}” were used more than once. The file has {}.",
-                    format_count_with_noun(file.entry.rows, "row")
+                    "Rows of “{name}” were used more than once. {owner} has {rows}."
                 ));
-            } else if self.run.plan.row_order(name) == RowOrder::PerClient && rows < clients {
+            } else if BTreeSet::from_iter(&used).len() < used.len() {
                 notes.push(format!(
-                    "The data file “{name}” has {} for {}, so several clients share a row.",
-                    format_count_with_noun(rows, "row"),
-                    format_count_with_noun(clients, "client")
+                    "Several clients share a row of “{name}”. {owner} has {rows} for {}.",
+                    format_count_with_noun(used.len() as u64, "client")
                 ));
             }
         }

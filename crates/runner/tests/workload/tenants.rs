@@ -205,3 +205,65 @@ fn a_part_numbers_an_owner_as_the_whole_run_does() {
         assert_check(&file, CheckKind::WritesKept, CheckStatus::Failed, owner);
     }
 }
+
+#[test]
+fn a_request_without_a_key_is_no_evidence_about_a_key() {
+    let mut scenario = scenario(Selector::Header, "per_client");
+    let operations = scenario.protocol()["operations"].as_array_mut().unwrap();
+    operations.insert(0, operation("audit", "any", "POST /audit", &json!({ "body": { "a": 1 } })));
+    operations.insert(0, operation("list", "known", "GET /all", &json!({ "value": {} })));
+    (scenario.plan["mix"]["audit"], scenario.plan["mix"]["list"]) = (json!(4), json!(4));
+    let file = scenario.run(&start_store(true, "")).unwrap();
+    assert_check(&file, CheckKind::WritesKept, CheckStatus::Passed, "");
+    assert!(
+        file.checks.iter().all(|check| check.status != CheckStatus::Failed),
+        "{:?}",
+        file.checks
+    );
+}
+
+#[test]
+fn a_failed_status_request_does_not_cancel_the_verification() {
+    let mut scenario = scenario(Selector::Header, "per_client");
+    scenario.plan["cluster"]["nodes"] = json!(["http://a:1"]);
+    let api = start_store(true, "");
+    let mut respond = api.state().respond_instead.take().unwrap();
+    let mut has_failed = false;
+    api.respond_instead(move |request, items| {
+        if request.path == "/"
+            && request.at.as_secs() >= 3.0
+            && !std::mem::replace(&mut has_failed, true)
+        {
+            return Some((fwit_test_support::rest_api::CONNECTION_REFUSED, Value::Null));
+        }
+        respond(request, items)
+    });
+    let file = scenario.run(&api).unwrap();
+    assert!(api.state().requests.iter().any(|request| request.status < 100));
+    assert_check(&file, CheckKind::WritesKept, CheckStatus::Passed, "");
+}
+
+#[test]
+fn rows_are_called_shared_only_if_the_server_got_one_from_two_clients() {
+    for requests in [4, 60] {
+        let read = operation("read", "any", "GET /read/${users.name}/${client}", &json!({}));
+        let mut scenario = Scenario::with_operations(&json!([read]));
+        scenario.protocol()["client_setup"] = json!([step("GET /hello", &json!({}))]);
+        scenario.add_file("users", USERS);
+        scenario.plan["data"] = json!({ "users": { "order": "per_client" } });
+        scenario.plan["load"] =
+            json!({ "clients": 6, "requests": requests, "think": 0, "think_jitter": 0 });
+        let api = RestApi::default();
+        let file = scenario.run(&api).unwrap();
+        let server = api.state();
+        let pairs =
+            BTreeSet::from_iter(server.requests_to("GET", "/read/").into_iter().map(|it| &it.path));
+        let names = BTreeSet::from_iter(pairs.iter().map(|path| path.split('/').nth(2)));
+        let has_note = file.health.warnings.iter().any(|it| it.kind == WarningKind::RowsRepeated);
+        assert_eq!(
+            (has_note, names.len() < pairs.len()),
+            (requests > 4, requests > 4),
+            "{pairs:?}"
+        );
+    }
+}
