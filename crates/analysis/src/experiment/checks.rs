@@ -1,5 +1,8 @@
 //! Collects the checks of an experiment.
 
+use std::collections::BTreeSet;
+
+use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::plan::threshold::parse_threshold;
 use fwit_run_file::browsers::BrowserResult;
 use fwit_run_file::timeline::RunEndReason;
@@ -112,11 +115,56 @@ fn evaluate_variant_checks(
     }
     let checks =
         evaluate_checks(&run).into_iter().filter(|check| check.kind != CheckKind::LoadCompleted);
+    let is_on_tested_system = shares_system_with_other_variant(file, &plan);
     let of_variant = |check: Check| {
         // A fault that is missing in either variant invalidates the comparison.
-        let waiver =
-            (variant_index == 0 && check.kind != CheckKind::Fault).then_some(CheckWaiver::Baseline);
+        let always_counts =
+            check.kind == CheckKind::Fault || check.kind.is_correctness() && is_on_tested_system;
+        let waiver = (variant_index == 0 && !always_counts).then_some(CheckWaiver::Baseline);
         Check { variant: Some(variant.name.clone()), waiver, ..check }
     };
     checks.map(of_variant).collect()
+}
+
+/// Whether another variant sends another load to the same nodes, or to more or fewer of them. Two builds
+/// have their own nodes, or else the same plan.
+fn shares_system_with_other_variant(file: &ExperimentFile, plan: &PlanFile) -> bool {
+    let urls = |plan: &PlanFile| {
+        BTreeSet::from_iter(plan.cluster.nodes.iter().map(|node| node.url.clone()))
+    };
+    let own = urls(plan);
+    file.variants.iter().filter_map(|variant| file.variant_plan(variant)).any(|other| {
+        let others = urls(&other);
+        other != *plan
+            && other.cluster.sim == plan.cluster.sim
+            && (own.is_subset(&others) || own.is_superset(&others))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_plan::plan::preset_plan;
+    use serde_json::json;
+
+    use super::*;
+    use crate::experiment::stickiness_experiment;
+
+    #[test]
+    fn variants_share_a_system_unless_they_are_builds_or_have_other_nodes() {
+        let mut file = stickiness_experiment(&preset_plan("quick").unwrap());
+        let (all, first) = (json!(file.base.cluster.nodes), json!([file.base.cluster.nodes[0]]));
+        let other = json!([{ "name": "n1", "url": "http://127.0.0.1:9" }]);
+        file.variants[0].changes.clear();
+        for (path, value, is_shared) in [
+            ("keys.value_bytes", json!(999), true),
+            ("cluster.nodes", first, true),
+            ("cluster.nodes", all, false),
+            ("cluster.nodes", other, false),
+        ] {
+            file.variants[1].changes = [(path.into(), value.clone())].into();
+            assert!(file.variant_plan(&file.variants[1]).is_some(), "{value}");
+            let plan = file.variant_plan(&file.variants[0]).unwrap();
+            assert_eq!(shares_system_with_other_variant(&file, &plan), is_shared, "{value}");
+        }
+    }
 }
