@@ -130,7 +130,10 @@ pub fn run_plan_natively(
     let host =
         TerminalFrontend::new(config, interrupt, progress, handle).into_host(part_of.clone());
     let file = block_on_local(task.execute(&host, handle))?.map_err(start_error_with_trust_hint)?;
-    Ok(RunFile { part_of, ..file })
+    Ok(match part_of {
+        Some(part_of) => crate::part::into_part_file(file, part_of),
+        None => file,
+    })
 }
 
 /// `before_period` is called before each period with its variant's index.

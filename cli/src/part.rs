@@ -5,6 +5,7 @@ use fwit_plan::data::SharedDraw;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::serialization::to_result_plan_file;
 use fwit_plan::plan::split::{PartIndex, PartKind, plan_for_part, validate_native_split};
+use fwit_run_file::checks::{Check, CheckKind};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::parts::PartOfRun;
 use fwit_tasks::load::RunTask;
@@ -51,7 +52,7 @@ impl ScheduledPart {
             .restrict_to_part(&whole, self.share, &self.shared_files)
             .map_err(|message| anyhow!("--part: {message}"))?;
         let id = format!("{} {}", self.run_id, self.start_at);
-        task.inputs.shared_draw = Some(SharedDraw { id, period: 0 });
+        task.inputs.shared_draw = Some(SharedDraw { id, period: 0, part: self.share });
         task.plan = plan_for_part(&whole, PartKind::Native, self.share);
         task.start.begin_at_ms = Some(self.start_at.as_millisecond() as f64);
         Ok(PartOfRun {
@@ -72,6 +73,15 @@ impl ScheduledPart {
         };
         format!("Part {} of {count} of “{}”. Its load {start}.", index + 1, self.run_id)
     }
+}
+
+/// Marks a run as a part. A threshold counts in it only if it has aborted it, because the joined run
+/// decides the others.
+pub fn into_part_file(mut file: RunFile, part_of: Box<PartOfRun>) -> RunFile {
+    file.thresholds.retain(|threshold| threshold.stopped);
+    let has_aborted = |check: &Check| file.thresholds.iter().any(|it| it.text == check.name);
+    file.checks.retain(|check| check.kind != CheckKind::Threshold || has_aborted(check));
+    RunFile { part_of: Some(part_of), ..file }
 }
 
 /// What the result of a part says about the whole run.

@@ -271,8 +271,8 @@ impl ScriptOptions {
 }
 
 fn parse_shared_draw(draw: &JsValue) -> Option<SharedDraw> {
-    let get = |name: &str| Reflect::get(draw, &name.into()).ok();
-    Some(SharedDraw { id: get("id")?.as_string()?, period: get("period")?.as_f64()? as u32 })
+    let text = JSON::stringify(draw).ok()?.as_string()?;
+    fwit_plan::json::parse_json(text.as_bytes()).ok()
 }
 
 /// A missing list is empty. `None` for anything else that is not a list of strings.

@@ -362,3 +362,22 @@ fn the_limit_on_the_rate_applies_to_each_part() {
         fwit_run_file::format::RUN_FORMAT_VERSION
     );
 }
+
+#[test]
+fn a_part_aborts_on_its_own_requests_and_leaves_other_verdicts_to_the_joined_run() {
+    let api = RestApi::default();
+    api.respond_instead(|request, _| (request.path == "/broken").then_some((500, Value::Null)));
+    let url = api.serve();
+    let folder = folder_with_plan(&read_plan(&url, "/broken", 600));
+    for part in run_parts(&folder, 2, "--rate 200 --threshold 'abort: errors < 5%'") {
+        assert!(part.code == 99 && part.text.contains("ended when it was certain"), "{part:?}");
+    }
+    align_starts(&folder, 2);
+    assert_eq!(run_line(folder.path(), "check out/1.json out/2.json").code, 99);
+
+    // It ends before the first check.
+    let folder = folder_with_plan(&read_plan(&url, "/works", 1));
+    for part in run_parts(&folder, 2, "--rate 2 -n 2 --threshold 'abort: max < 1us'") {
+        assert_eq!(part.code, 0, "{part:?}");
+    }
+}

@@ -38,6 +38,8 @@ pub struct SharedDraw {
     pub id: String,
     /// The periods of an experiment's pair have different numbers, and so different values.
     pub period: u32,
+    /// The parts take turns at constant arrivals.
+    pub part: PartIndex,
 }
 
 impl RunInputs {
@@ -99,6 +101,13 @@ impl RunInputs {
             table.restrict_to_rows(own.start as usize..own.end as usize);
         }
         Ok(())
+    }
+
+    /// The API key and the secret headers, which a result must not repeat.
+    pub fn credentials(&self, api_key: Option<&str>) -> Vec<String> {
+        let password = api_key.and_then(|key| Some(key.split_once(':')?.1));
+        let headers = self.secret_headers.0.iter().map(|(_, value)| value.as_str());
+        headers.chain(api_key).chain(password).map(String::from).collect()
     }
 
     pub fn is_of_part(&self) -> bool {

@@ -8,7 +8,7 @@ use fwit_analysis::run::recovery::recover_run;
 use fwit_analysis::run::remote_progress::RemoteProgressSnapshot;
 use fwit_plan::data::SharedDraw;
 use fwit_plan::plan::Plan;
-use fwit_plan::plan::split::PlanSplit;
+use fwit_plan::plan::split::{PartIndex, PlanSplit};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 
@@ -35,7 +35,11 @@ pub(crate) fn common_start_delay_s(plan: &Plan) -> f64 {
 
 /// Its ID is random.
 pub(crate) fn new_shared_draw() -> SharedDraw {
-    SharedDraw { id: RandomState::new().hash_one(()).to_string(), period: 0 }
+    SharedDraw {
+        id: RandomState::new().hash_one(()).to_string(),
+        period: 0,
+        part: PartIndex::WHOLE,
+    }
 }
 
 /// Runs the parts, and merges them into one run.
@@ -51,13 +55,14 @@ pub(crate) async fn run_split_plan(
     let states =
         BrowserProgressTracker::new(fleet.browsers.iter().map(|b| b.name.clone()), Vec::new());
     let begin_ms = unix_time_ms() + common_start_delay_s(plan) * 1e3;
-    let request = |(part, browser): (&Plan, &ReadyBrowser)| {
+    let request = |(index, (part, browser)): (u32, (&Plan, &ReadyBrowser))| {
         // By the browser's own clock.
         let begin =
             (split.parts.len() > 1).then_some(begin_ms + browser.clock_offset.ahead_s * 1e3);
-        JobRequest::for_plan(part, settings, begin, draw)
+        let share = PartIndex { index, count: split.parts.len() as u32 };
+        JobRequest::for_plan(part, settings, begin, &SharedDraw { part: share, ..draw.clone() })
     };
-    let requests = Vec::from_iter(split.parts.iter().zip(&fleet.browsers).map(request));
+    let requests = Vec::from_iter((0..).zip(split.parts.iter().zip(&fleet.browsers)).map(request));
     let jobs = fleet.browsers.iter().zip(&requests).enumerate();
     let jobs =
         jobs.map(|(index, (browser, request))| execute_job(index, browser, request, stop, &states));

@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 
+use fwit_plan::plan::split::PartIndex;
 use fwit_plan::plan::{ArrivalDistribution, LoadStage, stages};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
@@ -16,6 +17,7 @@ pub(crate) struct ArrivalSchedule {
     /// In seconds, and not in whole microseconds, so that rounding errors don't add up.
     elapsed_s: f64,
     count: u64,
+    part: PartIndex,
 }
 
 impl ArrivalSchedule {
@@ -37,7 +39,13 @@ impl ArrivalSchedule {
             stream: RandomStream::new(seed, "arrivals", 0),
             elapsed_s: 0.0,
             count: 0,
+            part: PartIndex::WHOLE,
         }
+    }
+
+    /// Parts take turns at constant arrivals. If all began at once, each would round its count up.
+    pub fn in_turn_with_other_parts(self, part: PartIndex) -> ArrivalSchedule {
+        ArrivalSchedule { part, ..self }
     }
 }
 
@@ -45,13 +53,13 @@ impl Iterator for ArrivalSchedule {
     type Item = Micros;
 
     fn next(&mut self) -> Option<Micros> {
+        let parts = f64::from(self.part.count.max(1));
+        let turn = self.count as f64 + f64::from(self.part.index) / parts;
         self.count += 1;
         self.elapsed_s = match self.arrivals {
             // The end is not a part of the load, so the first request is due at once.
-            ArrivalDistribution::Constant if self.stages.is_empty() => {
-                (self.count - 1) as f64 / self.rate_per_s
-            }
-            ArrivalDistribution::Constant => self.count as f64 / self.rate_per_s,
+            ArrivalDistribution::Constant if self.stages.is_empty() => turn / self.rate_per_s,
+            ArrivalDistribution::Constant => (turn + 1.0 / parts) / self.rate_per_s,
             ArrivalDistribution::Poisson => {
                 self.elapsed_s + self.stream.exponential(1.0 / self.rate_per_s)
             }
@@ -96,6 +104,26 @@ mod tests {
     fn constant_arrivals_do_not_drift() {
         let mut s = ArrivalSchedule::new(1, 300.0, ArrivalDistribution::Constant, &[]);
         assert_eq!(s.nth(300 * 3_600), Some(Micros(3_600_000_000)));
+    }
+
+    #[test]
+    fn parts_together_have_the_arrivals_of_the_whole() {
+        for (rate, stages) in [(0.4, None), (12.0, None), (12.0, Some("0→12 in 3s"))] {
+            let due = |part: PartIndex| {
+                let fraction = 1.0 / f64::from(part.count);
+                let mut stages =
+                    stages.map(|it| stages::parse_stages(it).unwrap()).unwrap_or_default();
+                stages.iter_mut().for_each(|stage| stage.target *= fraction);
+                ArrivalSchedule::new(1, rate * fraction, ArrivalDistribution::Constant, &stages)
+                    .in_turn_with_other_parts(part)
+                    .take_while(|due| due.as_secs() < 2.7)
+                    .map(|due| (due.0 + 50) / 100)
+            };
+            let mut together =
+                Vec::from_iter((0..4).flat_map(|index| due(PartIndex { index, count: 4 })));
+            together.sort_unstable();
+            assert_eq!(together, Vec::from_iter(due(PartIndex::WHOLE)), "{rate} {stages:?}");
+        }
     }
 
     #[test]

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt as _};
+use fwit_plan::plan::split::PartIndex;
 use fwit_plan::plan::{ArrivalDistribution, LoadModel, Population};
 use fwit_quantities::units::Micros;
 
@@ -41,12 +42,16 @@ impl<'a, T: Transport, C: Clock> OpenLoad<'a, T, C> {
             Some(flow) => (plan.seed ^ hash_value(&shared.protocol.flows()[flow].name), &[][..]),
             None => (plan.seed, &plan.load.stages[..]),
         };
-        let schedule = ArrivalSchedule::new(seed, rate_per_s, arrivals, stages);
+        let part =
+            shared.session.inputs.shared_draw.as_ref().map_or(PartIndex::WHOLE, |it| it.part);
+        let schedule =
+            ArrivalSchedule::new(seed, rate_per_s, arrivals, stages).in_turn_with_other_parts(part);
+        // The shared load also has the clients that were added so that each node has one.
+        let end = population.flow.map_or(all_clients.len(), |_| population.clients.end as usize);
         let start = shared.recording.windows.get().start;
         Some(OpenLoad {
             shared,
-            clients: &all_clients
-                [population.clients.start as usize..population.clients.end as usize],
+            clients: &all_clients[population.clients.start as usize..end],
             population,
             arrivals: UpcomingArrivals::new(schedule, arrivals, start, None),
         })

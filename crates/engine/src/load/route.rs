@@ -5,7 +5,7 @@
 //! until that node is back. With `read_from`, reads may have a route of their own.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::plan::{Plan, ReadRouting};
 use fwit_quantities::sample::RequestOutcome;
@@ -306,11 +306,21 @@ impl UnreachableNodes {
 
 /// The plan's seed determines it. A cluster's clients choose at random, as real ones do. Without a
 /// leader, nothing leads them to other nodes, so they take the nodes in turn, and none is left out.
+/// So do the clients of a fixed rate, if chance would leave out a node.
 pub(crate) fn home_node(plan: &Plan, client: u32) -> u16 {
     let nodes = (plan.cluster.nodes.len() as u32).max(1);
     let draw =
         |client: u32| RandomStream::new(plan.seed, "home", client.into()).uniform_below(nodes);
-    match plan.cluster.protocol.supports_leader_discovery() {
+    let reaches_every_node = || {
+        let mut homes = BTreeSet::new();
+        plan.shared_population()
+            .clients
+            .any(|it| homes.insert(draw(it)) && homes.len() as u32 == nodes)
+    };
+    let is_fixed_rate = plan.load.model.is_open() && plan.load.clients > 0;
+    match plan.cluster.protocol.supports_leader_discovery()
+        && (!is_fixed_rate || reaches_every_node())
+    {
         true => draw(client) as u16,
         false => ((draw(0) + client % nodes) % nodes) as u16,
     }

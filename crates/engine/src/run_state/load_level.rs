@@ -42,6 +42,10 @@ impl<'a, C: Clock> LoadLevel<'a, C> {
     /// Maximum number of clients in a run, including those that the user may add to a closed load.
     pub(crate) fn max_clients(&self) -> u32 {
         let (clients, of_flows) = (self.plan.load.clients, self.plan.load.clients_of_flows());
+        // Without identities, the clients of a fixed rate only divide it among the nodes.
+        if self.plan.load.model.is_open() && clients > 0 && !self.plan.has_identity_per_client() {
+            return of_flows + clients.max(self.plan.cluster.nodes.len() as u32);
+        }
         let may_grow = matches!(self.plan.load.model, LoadModel::Closed { .. })
             && self.plan.cluster.sim.is_none()
             // Added clients share the identities of the first ones, which would be a flow's.

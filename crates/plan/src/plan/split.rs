@@ -1,16 +1,20 @@
 //! Splits a plan into parts for several browsers or machines, which together produce its load.
 //!
 //! Clients, requests, arrivals, stages, subscribers and the queue are divided into whole numbers
-//! whose sums are exact. Faults must happen only once, so only the first part has them. No part has
-//! thresholds: they are evaluated on the merged run (`fwit_analysis::run::merge`).
+//! whose sums are exact. Faults must happen only once, so only the first part has them.
+//! Thresholds are evaluated on the merged run (`fwit_analysis::run::merge`). A part has only those
+//! that can abort it.
 //!
 //! More tests are in crates/runner/tests/merge/.
 
 use std::ops::Range;
 
+use serde::{Deserialize, Serialize};
+
 pub use super::file::MAX_RATE_PER_PART;
 use super::problem::MAX_NAME_CHARS;
-use super::{ArrivalDistribution, CountLimit, CountUnit, LoadModel, LoadStage, Plan, RowOrder};
+use super::threshold::{ComparisonOperator, ThresholdMetric};
+use super::{CountLimit, CountUnit, LoadModel, LoadStage, Plan, RowOrder, Threshold};
 use crate::protocol::{DataFileUse, ProtocolFeature};
 
 /// Seeds have at most this many bits, so that JavaScript represents them exactly.
@@ -223,8 +227,45 @@ pub fn plan_for_part(plan: &Plan, kind: PartKind, share: PartIndex) -> Plan {
     if share.index > 0 {
         part.chaos.clear();
     }
-    part.thresholds.clear();
+    let aborting = plan.thresholds.iter().filter(|threshold| threshold.abort);
+    part.thresholds = aborting.filter_map(|it| threshold_for_part(it, plan, share)).collect();
     part
+}
+
+/// A limit on the rate shrinks with the part's share of the load. If its flows or stages have
+/// different shares, the one that is easiest to meet applies. `None` if no share does.
+fn threshold_for_part(threshold: &Threshold, plan: &Plan, share: PartIndex) -> Option<Threshold> {
+    if threshold.metric != ThresholdMetric::Rate || share.count == 1 {
+        return Some(threshold.clone());
+    }
+    let fractions = load_fractions(plan, share).into_iter();
+    let thousandths = |fraction: f64| (threshold.limit * fraction * 1e9).round() / 1e6;
+    let limit = match threshold.operator {
+        ComparisonOperator::More | ComparisonOperator::AtLeast => {
+            thousandths(fractions.reduce(f64::min)?).floor()
+        }
+        ComparisonOperator::Less | ComparisonOperator::AtMost => {
+            thousandths(fractions.reduce(f64::max)?).ceil()
+        }
+        ComparisonOperator::Equal => return None,
+    };
+    (limit > 0.0).then(|| threshold.with_rate_limit(limit / 1e3))
+}
+
+/// The fractions that a part sends of each flow's own load, and of each level of the shared load.
+fn load_fractions(plan: &Plan, share: PartIndex) -> Vec<f64> {
+    let fraction = |level: f64| share.share_of_level(level) / level;
+    let load = &plan.load;
+    let of_flows = load.flows.values().map(|flow| match flow.model {
+        LoadModel::Open { .. } => 1.0 / f64::from(share.count),
+        LoadModel::Closed { .. } => fraction(flow.clients.into()),
+    });
+    let level = match load.model {
+        LoadModel::Open { rate_per_s, .. } => rate_per_s,
+        LoadModel::Closed { .. } => load.clients.into(),
+    };
+    let levels = load.stages.iter().map(|stage| stage.target).chain([level]);
+    levels.filter(|level| load.clients > 0 && *level > 0.0).map(fraction).chain(of_flows).collect()
 }
 
 /// A flow often has less than one pass per second, so its rate is divided evenly. A part without
@@ -244,7 +285,7 @@ fn divide_flow_loads(part: &mut Plan, share: PartIndex) {
 }
 
 /// One of several parts. It divides numbers among the parts, so that their sums are exact.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartIndex {
     /// From 0, and below `count`.
     pub index: u32,
@@ -252,6 +293,9 @@ pub struct PartIndex {
 }
 
 impl PartIndex {
+    /// A run that is not split.
+    pub const WHOLE: PartIndex = PartIndex { index: 0, count: 1 };
+
     /// Its share of a number. If that can't be divided evenly, the first parts get one more.
     pub fn share_of(self, total: u32) -> u32 {
         total / self.count + u32::from(self.index < total % self.count)
@@ -280,13 +324,6 @@ impl PartIndex {
 /// Tells the user how a run in several browsers differs from one in a single browser.
 fn describe_split_caveats(plan: &Plan) -> Vec<String> {
     let mut notes = Vec::new();
-    for threshold in plan.thresholds.iter().filter(|threshold| threshold.abort) {
-        notes.push(format!(
-            "“{}” does not end the run early: no browser sees all requests. It is evaluated at \
-             the end, with the other thresholds.",
-            threshold.text
-        ));
-    }
     if !plan.chaos.is_empty() {
         notes.push("Only the first browser executes the plan's scheduled actions.".into());
     }
@@ -294,13 +331,6 @@ fn describe_split_caveats(plan: &Plan) -> Vec<String> {
         notes.push(
             "Each browser has keys and counters of its own, and checks those: writers of one key \
              are never in two browsers."
-                .into(),
-        );
-    }
-    if matches!(plan.load.model, LoadModel::Open { arrivals: ArrivalDistribution::Constant, .. }) {
-        notes.push(
-            "Requests are evenly spaced within each browser, but different browsers may send at \
-             the same time."
                 .into(),
         );
     }
@@ -383,14 +413,29 @@ mod tests {
         let plan = plan_to_split(50, Some(100.0), 5, 1_000);
         let PlanSplit { parts, notes } = split_plan(&plan, 3).unwrap();
         assert_eq!(parts.iter().map(|p| p.chaos.len()).collect::<Vec<_>>(), [1, 0, 0]);
-        assert!(parts.iter().all(|p| p.thresholds.is_empty()));
         assert_eq!(parts[2].name, "50 clients, sticky, browser 3 of 3");
         // The first part has two subscribers, at n1 and n2; the second has two, at n3 and n1; the
         // third has one, at n2.
         let first = |part: &Plan| part.cluster.nodes[0].name.clone();
         assert_eq!(parts.iter().map(first).collect::<Vec<_>>(), ["n1", "n3", "n2"]);
-        assert!(notes[0].contains("“abort: errors < 5%” does not end the run early"), "{notes:?}");
+        assert!(notes[0].contains("Only the first browser"), "{notes:?}");
         assert_eq!(split_plan(&plan, 1).unwrap().parts, [plan]);
+    }
+
+    #[test]
+    fn a_part_has_the_aborting_thresholds_with_its_share_of_a_rate() {
+        let mut plan = plan_to_split(50, Some(10.0), 0, 1_000);
+        let others = ["abort: get.rate >= 9/s", "p95 < 1s"];
+        plan.thresholds.extend(others.map(|it| threshold::parse_threshold(it, &["get"]).unwrap()));
+        let parts = split_plan(&plan, 3).unwrap().parts;
+        for (part, rate) in parts.into_iter().zip(["3.6", "2.7", "2.7"]) {
+            let texts = Vec::from_iter(part.thresholds.iter().map(|it| it.text.clone()));
+            assert_eq!(
+                texts,
+                ["abort: errors < 5%".into(), format!("abort: get.rate >= {rate}/s")]
+            );
+            assert_eq!(validate_plan(&serialization::to_plan_file(&part)), Ok(part));
+        }
     }
 
     #[test]

@@ -147,6 +147,15 @@ pub fn parse_threshold(text: &str, ops: &[&str]) -> Result<Threshold, ThresholdE
     Ok(Threshold { text, abort, op, metric, operator, limit })
 }
 
+impl Threshold {
+    /// The same threshold on a rate, with another limit in requests per second.
+    pub(super) fn with_rate_limit(&self, limit: f64) -> Threshold {
+        let value = split_comparison(&self.text).map_or("", |comparison| comparison.value);
+        let text = format!("{}{limit}/s", self.text.strip_suffix(value).unwrap_or_default());
+        Threshold { text, limit, ..self.clone() }
+    }
+}
+
 /// The parts of `get.p95 < 50ms`. Its texts are slices of the threshold's.
 struct Comparison<'t> {
     left: &'t str,

@@ -97,7 +97,10 @@ impl PartialRun {
             number: part.number - 1,
             name: format!("part {}", part.number),
             clock: ClockOffset::default(),
-            error: (file.ended == RunEndReason::Stopped).then(|| "it was stopped".into()),
+            error: match file.thresholds.iter().find(|threshold| threshold.stopped) {
+                Some(threshold) => Some(format!("“{}” ended it", threshold.text)),
+                None => (file.ended == RunEndReason::Stopped).then(|| "it was stopped".into()),
+            },
             run: file,
         });
         added.map_err(|error| match error {

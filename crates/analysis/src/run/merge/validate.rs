@@ -64,11 +64,12 @@ pub(super) fn validate_part(
         .unwrap_or_else(|| SharedPartProperties { browser: part.name.clone(), build }))
 }
 
-/// A plan without the fields that may differ: its name, which the page sets, and the addresses that
-/// each browser found.
+/// A plan without the fields that may differ: its name, which the page sets, the addresses that
+/// each browser found, and the thresholds, which the merged run takes from the whole plan.
 fn without_browser_specific_fields(plan: &PlanFile) -> PlanFile {
     let mut plan = plan.clone();
     plan.name.clear();
+    plan.thresholds.clear();
     plan.cluster.trusted_origins.clear();
     plan.cluster.nodes.iter_mut().for_each(|node| node.extra_addresses.clear());
     plan
