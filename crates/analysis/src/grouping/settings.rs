@@ -2,7 +2,7 @@
 
 use fwit_plan::plan::READ_FROM_FIELD;
 use fwit_plan::plan::fields::{field_label, format_field_value_with_unit};
-use fwit_plan::plan::name::{NOT_STICKY, STICKY};
+use fwit_plan::plan::name::{LEADER_NOT_AMONG_NODES, NOT_STICKY, STICKY};
 use fwit_quantities::units::{Micros, capitalize, format_planned_duration};
 use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
 use fwit_run_file::text_format::format_count_with_noun;
@@ -103,7 +103,9 @@ impl DifferingSetting {
         let label = field_label(field);
         let runs = Vec::from_iter(values.iter().enumerate().map(|(run, value)| {
             let value = format_field_value_with_unit(field, value);
+            let lacks_leader = runs.get(run).is_some_and(|run| run.lacks_leader_to_stick_to());
             let phrase = match field.as_str() {
+                STICKINESS_PATH if lacks_leader => Some(LEADER_NOT_AMONG_NODES.into()),
                 READ_FROM_FIELD => {
                     runs.get(run).and_then(|run| run.file.plan.routing_label()).map(String::from)
                 }

@@ -3,6 +3,7 @@
 //! These types are plain data that is sent between worker and page; `run::summary` computes and
 //! tests them. Every latency is in microseconds. The HDR histograms stay in the run file.
 
+use fwit_plan::plan::name::{LEADER_NOT_AMONG_NODES, is_stickiness_label};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
@@ -144,7 +145,15 @@ impl RunView {
 
     /// The view of a run without measurements.
     pub fn new(file: RunFile) -> RunView {
-        RunView { file, ..RunView::default() }
+        let mut view = RunView { file, ..RunView::default() };
+        if view.lacks_leader_to_stick_to() {
+            let parts =
+                view.file.name.split(", ").map(|part| {
+                    if is_stickiness_label(part) { LEADER_NOT_AMONG_NODES } else { part }
+                });
+            view.file.name = Vec::from_iter(parts).join(", ");
+        }
+        view
     }
 
     /// The row of an operation, or the total.
@@ -173,6 +182,16 @@ impl RunView {
     /// Whether leader stickiness was on.
     pub fn is_sticky(&self) -> bool {
         self.file.plan.has_leader() && !self.file.plan.disable_leader_stickiness
+    }
+
+    /// Whether stickiness was on, but only followers reported their role, so that clients had no
+    /// leader to stick to.
+    pub fn lacks_leader_to_stick_to(&self) -> bool {
+        let history = self.file.leadership.as_ref();
+        self.is_sticky()
+            && self.file.nodes.iter().any(|node| node.leads == Some(false))
+            && self.file.nodes.iter().all(|node| node.leads != Some(true) && !node.discovered)
+            && history.is_some_and(|history| history.spans.iter().all(|span| span.node.is_none()))
     }
 
     /// Whether it comes from another tool.

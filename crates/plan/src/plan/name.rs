@@ -10,6 +10,8 @@ use crate::url_parts::has_scheme;
 
 pub const STICKY: &str = "sticky";
 pub const NOT_STICKY: &str = "not sticky";
+/// In the name of a run, it replaces a routing that needs the leader.
+pub const LEADER_NOT_AMONG_NODES: &str = "leader not among the nodes";
 
 /// The name of a simulation that is not a preset.
 pub const CUSTOM_SCENARIO_NAME: &str = "own simulation";
@@ -218,7 +220,7 @@ fn stickiness_label(is_sticky: bool) -> &'static str {
 }
 
 pub fn is_stickiness_label(part: &str) -> bool {
-    [true, false].map(stickiness_label).contains(&part)
+    [STICKY, NOT_STICKY, LEADER_NOT_AMONG_NODES].contains(&part)
         || ReadRouting::all_labels().any(|label| label == part)
 }
 

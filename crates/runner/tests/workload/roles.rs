@@ -135,3 +135,48 @@ fn an_address_that_leads_to_several_members_has_no_role() {
         assert_eq!(view.headlines.iter().filter(|line| line.contains("members")).count(), 1);
     }
 }
+
+#[test]
+fn nodes_of_different_clusters_get_no_write() {
+    let api = RestApi::default();
+    api.respond_instead(|request, _| {
+        let mut status = status_of(1);
+        status["header"]["cluster_id"] =
+            json!(if request.headers["host"].contains("n2") { "8" } else { "7" });
+        Some((200, status))
+    });
+    let error = etcd_scenario(&["n1", "n2", "n3"], &json!({})).run(&api).unwrap_err();
+    assert!(error.to_string().contains("different clusters: (n1, n3) and (n2)"), "{error}");
+    assert!(api.state().requests.iter().all(|request| request.path == STATUS_PATH));
+    assert!(etcd_scenario(&["n1", "n3"], &json!({})).run(&api).is_ok());
+}
+
+#[test]
+fn a_run_without_its_leader_is_not_called_sticky() {
+    for (nodes, name) in
+        [(["n1", "n2"], "Mine, sticky"), (["n2", "n3"], "Mine, leader not among the nodes")]
+    {
+        let scenario =
+            etcd_scenario(&nodes, &json!({ "name": "Mine, sticky", "send_to_leader": true }));
+        assert_eq!(scenario.run(&three_members(200)).unwrap().name, name);
+    }
+}
+
+#[test]
+fn a_fixed_rate_reaches_more_nodes_than_it_has_clients() {
+    let names = ["n1", "n2", "n3"];
+    for seed in 0..4 {
+        let load = json!({ "clients": 2, "rate": 30, "warmup": 0, "duration": 1 });
+        let mut urls =
+            Scenario::with_operations(&json!([operation("get", "any", "GET /kv", &json!({}))]));
+        (urls.plan["load"], urls.plan["seed"]) = (load.clone(), seed.into());
+        let etcd = etcd_scenario(&names, &json!({ "load": load, "seed": seed, "sticky": false }));
+        for (scenario, api) in [(urls, RestApi::default()), (etcd, three_members(200))] {
+            scenario.run(&api).unwrap();
+            let server = api.state();
+            let of_load = server.requests.iter().filter(|request| request.path.contains("/kv"));
+            let hosts = of_load.map(|request| &request.headers["host"]);
+            assert_eq!(std::collections::BTreeSet::from_iter(hosts).len(), 3, "{seed}");
+        }
+    }
+}

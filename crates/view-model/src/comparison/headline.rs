@@ -41,7 +41,8 @@ use crate::run::checks::check_headline;
 use crate::run::read_routing::StaleReads;
 use crate::run::routing::differ_in_routing;
 use crate::run::stickiness::{
-    describe_cause, describe_client_groups, describe_home_groups, dividing_kind, nothing_redirects,
+    MISSING_LEADER_NOTE, describe_cause, describe_client_groups, describe_home_groups,
+    dividing_kind, nothing_redirects,
 };
 
 /// The index of the baseline among the groups.
@@ -664,6 +665,9 @@ fn whole_pair(input: HeadlineInput<'_>) -> Option<Sides<&RunView>> {
 fn describe_stickiness(input: HeadlineInput) -> Option<String> {
     let HeadlineInput { whole_runs, table, .. } = input;
     let pair = whole_pair(input)?;
+    if whole_runs.iter().any(|run| run.lacks_leader_to_stick_to()) {
+        return Some(MISSING_LEADER_NOTE.into());
+    }
     if pair.baseline.is_sticky() != pair.candidate.is_sticky()
         && whole_runs.iter().all(|run| nothing_redirects(run))
     {

@@ -73,7 +73,7 @@ pub struct LibraryCard {
     pub read_from: Option<ReadRouting>,
     #[serde(default)]
     pub has_forwarded_reads: bool,
-    /// Whether the protocol has no leader, so stickiness has no meaning.
+    /// Whether the protocol or the nodes have no leader, so stickiness has no meaning.
     #[serde(default)]
     pub is_leaderless: bool,
     /// Whether the run was simulated: no requests were sent.
@@ -212,7 +212,7 @@ impl LibraryCard {
             sticky: view.is_sticky(),
             read_from: view.file.plan.read_from,
             has_forwarded_reads: view.file.plan.routed_forwarded_read().is_some(),
-            is_leaderless: !view.file.plan.has_leader(),
+            is_leaderless: !view.file.plan.has_leader() || view.lacks_leader_to_stick_to(),
             simulated: view.is_simulated(),
             rate_per_s: view.total.rate_per_s,
             p50_us: cluster.percentile_us_if_enough_samples(Percentile::P50),

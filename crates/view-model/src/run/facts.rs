@@ -4,6 +4,7 @@ use fwit_analysis::run::memory_growth::{MemoryGrowth, find_memory_growth};
 use fwit_analysis::run::stages::measured_level_range;
 use fwit_analysis::run::view::{RunEndReason, RunView, ServerMetrics};
 use fwit_plan::plan::FlowLoadEntry;
+use fwit_plan::plan::name::LEADER_NOT_AMONG_NODES;
 use fwit_quantities::units::{Micros, format_planned_duration, format_three_significant_digits};
 use fwit_run_file::connection_settings::{CONNECTION_SETTINGS, ConnectionSetting};
 use fwit_run_file::health::{BROWSER_STALL_FACT, CALIBRATION_FACT, HEARTBEAT_LAG_FACT};
@@ -61,7 +62,10 @@ pub(crate) fn run_setup_facts(run: &RunView) -> Vec<Fact> {
     facts.push(Fact::other(format_planned_duration(Micros::from_secs(run.file.window.measured_s))));
     if run.file.plan.has_leader() {
         let text = if run.is_sticky() { "leader-sticky" } else { "not sticky" };
-        let text = run.file.plan.routing_label().unwrap_or(text);
+        let text = match run.lacks_leader_to_stick_to() {
+            true => LEADER_NOT_AMONG_NODES,
+            false => run.file.plan.routing_label().unwrap_or(text),
+        };
         facts.push(Fact::new(FactKind::Stickiness, text));
     }
     if run.is_simulated() {

@@ -6,7 +6,7 @@ use fwit_plan::plan::ReadRouting;
 use fwit_plan::plan::serialization::PlanFile;
 
 use super::nodes::may_forward;
-use super::stickiness::{has_known_leader, is_often_redirected};
+use super::stickiness::{MISSING_LEADER_NOTE, has_known_leader, is_often_redirected};
 
 /// Whether the plans differ in where clients send their requests.
 pub fn differ_in_routing(runs: &[&RunView]) -> bool {
@@ -76,6 +76,9 @@ pub(crate) fn leader_cpu_cores(run: &RunView) -> Option<f64> {
 /// One sentence about a run in progress. `None` unless its nodes have a leader.
 pub(crate) fn describe_routing(run: &RunView) -> Option<String> {
     let plan = &run.file.plan;
+    if run.lacks_leader_to_stick_to() {
+        return Some(MISSING_LEADER_NOTE.into());
+    }
     if run.file.nodes.len() < 2 || !plan.has_leader() {
         return None;
     }

@@ -15,6 +15,9 @@ pub(crate) const BLENDED_GROUPS_NOTE: &str = "Some clients are much faster than 
 pub(crate) const GROUPS_OF_WHOLE_RUN_NOTE: &str = "The medians of the groups of clients are those of the whole run. Older files \
     and long links don't have them for single seconds.";
 
+pub(crate) const MISSING_LEADER_NOTE: &str =
+    "The leader is not among these nodes, so clients used only followers. Add its address.";
+
 pub(super) fn has_known_leader(run: &RunView) -> bool {
     run.file.nodes.iter().any(|node| node.leads == Some(true))
 }
@@ -47,6 +50,9 @@ pub(crate) fn nothing_redirects(run: &RunView) -> bool {
 }
 
 pub(crate) fn stickiness_note(run: &RunView) -> Option<String> {
+    if run.lacks_leader_to_stick_to() {
+        return Some(MISSING_LEADER_NOTE.into());
+    }
     if run.file.plan.routes_reads_separately() && is_often_redirected(run, OperationKind::Read) {
         return Some(
             "Followers redirected reads, so `read_from` only added a round trip to those.".into(),
