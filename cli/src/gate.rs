@@ -12,7 +12,6 @@ use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::run::client_groups::{ClientGroups, Requests, Spread};
 use fwit_analysis::run::columns::StatColumn;
-use fwit_analysis::run::flows::build_step_row;
 use fwit_analysis::run::intervals::MIN_SECONDS_FOR_INTERVAL;
 use fwit_analysis::run::intervals::regression::{self, BaselineRule, RunWithView};
 use fwit_analysis::run::settings::RunSettings;
@@ -233,10 +232,11 @@ fn summary_json(run: &RunView) -> Value {
     summary["spread"] = json!(spread);
     summary["client_groups"] = client_groups_json(&run.client_groups);
     if !run.flows.is_empty() {
-        let flows = run.file.flows.iter().zip(&run.flows);
-        summary["flows"] =
-            Map::from_iter(flows.map(|(flow, row)| (flow.name.clone(), flow_json(flow, row))))
-                .into();
+        let flows = run.file.flows.iter().zip(&run.flows).zip(&run.flow_steps);
+        summary["flows"] = Map::from_iter(
+            flows.map(|((flow, row), steps)| (flow.name.clone(), flow_json(flow, row, steps))),
+        )
+        .into();
     }
     summary
 }
@@ -255,13 +255,13 @@ fn client_groups_json(clients: &ClientGroups) -> Value {
     groups.collect()
 }
 
-fn flow_json(flow: &FlowResult, row: &StatsRow) -> Value {
-    let steps = flow.steps.iter().map(|step| {
+fn flow_json(flow: &FlowResult, row: &StatsRow, step_rows: &[StatsRow]) -> Value {
+    let steps = flow.steps.iter().zip(step_rows).map(|(step, step_row)| {
         let failed = step.failed.saturating_add(step.failed_later);
         let mut json = json!({ "op": step.op, "failed": failed, "reached": step.reached });
-        if let Some((tries, times)) = step.tries.zip(step.times.as_ref()) {
+        if let Some(tries) = step.tries {
             json["tries"] = tries.into();
-            json["duration_ms"] = figures_json(&build_step_row(times))["latency_ms"].take();
+            json["duration_ms"] = figures_json(step_row)["latency_ms"].take();
         }
         json
     });
@@ -276,7 +276,7 @@ fn flow_json(flow: &FlowResult, row: &StatsRow) -> Value {
     })
 }
 
-/// A latency is null if there are too few samples, or if timeouts leave only a lower bound.
+/// A latency is null if there are too few samples, or if it is only a lower bound.
 fn figures_json(row: &StatsRow) -> Value {
     use Percentile::{P50, P90, P95, P99, P999};
     let value = |column: StatColumn| column.comparison_value(row, Measure::Cluster);

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow};
 use fwit_engine::environment::Clock as _;
-use fwit_engine::load::request_log::{LoggedRequest, RequestLog};
-use fwit_export::text_cell;
+use fwit_engine::load::request_log::{LoggedRequest, RequestLog, RequestOrigin};
+use fwit_export::{control_characters_to_symbols, text_cell};
 use fwit_native_transport::clock::NativeClock;
 use fwit_run_file::text_format::format_count_with_noun;
 
@@ -175,7 +175,7 @@ fn write_until_stopped(
 }
 
 const HEADER: &str = "time,client,operation,node,status,outcome,latency_ms,warmup,\
-                                 response_ms,responding_node,bytes,request_id,error,run,data_file,data_line\r\n";
+                                 response_ms,responding_node,bytes,request_id,error,run,data_file,data_line,purpose\r\n";
 
 /// Appends rows to a buffer. It runs on the engine's thread, so it avoids `format!`.
 /// docs/reference/export.md describes the columns.
@@ -190,13 +190,19 @@ struct RowWriter {
 impl RowWriter {
     fn write_row(&mut self, out: &mut Vec<u8>, request: &LoggedRequest<'_>, unix_time_us: i64) {
         self.write_time(out, unix_time_us);
-        write_count(out, Some(request.client.into()));
+        let (client, is_warmup, purpose) = match request.origin {
+            RequestOrigin::Load { client, is_warmup } => {
+                (Some(client.into()), if is_warmup { "true" } else { "false" }, "load")
+            }
+            RequestOrigin::Added(purpose) => (None, "", purpose.name()),
+        };
+        write_count(out, client);
         write_text(out, request.operation);
         write_text(out, request.node);
         write_count(out, request.response.status.map(u64::from));
         write_text(out, request.outcome.name());
         write_millis(out, request.latency.0);
-        write_text(out, if request.is_warmup { "true" } else { "false" });
+        write_text(out, is_warmup);
         write_millis(out, request.response_time.0);
         write_text(out, request.responding_node.unwrap_or_default());
         write_count(out, request.transferred_bytes);
@@ -206,6 +212,7 @@ impl RowWriter {
         let rows = request.response.data_lines;
         write_text(out, &Vec::from_iter(rows.iter().map(|row| row.file.as_str())).join(" "));
         write_text(out, &Vec::from_iter(rows.iter().map(|row| row.line.to_string())).join(" "));
+        write_text(out, purpose);
         out.extend_from_slice(b"\r\n");
     }
 
@@ -252,7 +259,8 @@ fn write_text(out: &mut Vec<u8>, text: &str) {
     if text.is_empty() {
         return;
     }
-    let cell = text_cell(text);
+    let printable = text.contains(char::is_control).then(|| control_characters_to_symbols(text));
+    let cell = text_cell(printable.as_deref().unwrap_or(text));
     if !cell.bytes().any(|byte| matches!(byte, b',' | b';' | b'"' | b'\t' | b'\r' | b'\n')) {
         return out.extend_from_slice(cell.as_bytes());
     }
@@ -294,8 +302,7 @@ mod tests {
         LoggedRequest {
             run_id: "r",
             issued: Micros::ZERO,
-            is_warmup: false,
-            client: 7,
+            origin: RequestOrigin::Load { client: 7, is_warmup: false },
             operation: "get",
             node: text,
             responding_node: None,
@@ -315,7 +322,7 @@ mod tests {
             let rows: Vec<_> = csv::Reader::from_reader(&out[..]).records().map(Result::unwrap).collect();
             let cell = &rows[0][3];
             let expected =
-                ["2027-01-01T00:00:00.000042Z", "7", "get", cell, "", "timeout", "12.005", "false", "0.040", "", "", "", cell, "r", "", ""];
+                ["2027-01-01T00:00:00.000042Z", "7", "get", cell, "", "timeout", "12.005", "false", "0.040", "", "", "", cell, "r", "", "", "load"];
             prop_assert_eq!(&rows[..], [csv::StringRecord::from(&expected[..])]);
             prop_assert!(cell.trim_start_matches('\'') == text && !cell.trim_start().starts_with(['=', '+', '-', '@']) || cell.starts_with('\''));
         }

@@ -22,7 +22,7 @@ use fwit_run_file::import_source::MissingFailures;
 use self::faults::evaluate_fault_injection;
 use self::requests::evaluate_load_completed;
 
-pub use self::cleanup::describe_removal_of_own_keys;
+pub use self::cleanup::describe_unchecked_cleanup;
 pub use self::planned::{check_with_default_name, planned_checks};
 pub(crate) use self::redirects::describe_common_page;
 pub use fwit_run_file::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
@@ -78,7 +78,7 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
         CheckKind::Flow => {
             let flow =
                 file.flows.iter().find(|flow| requests::flow_check(&flow.name).name == check.name);
-            flow.map(requests::evaluate_flow)
+            flow.map(|flow| requests::evaluate_flow(flow, file))
         }
         CheckKind::Login => file.login.as_ref().map(requests::evaluate_login),
         CheckKind::Revocation => correctness::evaluate_revocations(file),

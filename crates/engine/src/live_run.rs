@@ -15,6 +15,7 @@ use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::split::check_rate_per_part;
 use fwit_quantities::units::Micros;
+use fwit_run_file::added_requests::RequestPurpose;
 use fwit_run_file::timeline::RunEndReason;
 use fwit_run_file::workload::CleanupResult;
 
@@ -35,7 +36,7 @@ use crate::identity::revocation::ClientRevoker;
 use crate::load::client::VirtualClient;
 use crate::load::controls::UserActions;
 use crate::load::open_load::OpenLoad;
-use crate::load::unfinished_passes::{FINISH_TIMEOUT, UnfinishedPass};
+use crate::load::unfinished_passes::{FINISH_TIMEOUT, Finishing, UnfinishedPass};
 use crate::monitoring::disturbance_monitor::HEARTBEAT_INTERVAL;
 use crate::monitoring::metrics_scraper::MetricsScraper;
 use crate::run_state::SharedRunState;
@@ -379,6 +380,8 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     fn end_measurement(&self) {
         let shared = &self.shared;
         shared.recording.recorder.borrow_mut().end_measured_window(shared.clock.now());
+        let in_flight = shared.recording.recorder.borrow().mean_in_flight(shared.clock.now());
+        shared.session.load_concurrency.update(|most| most.max(in_flight.round() as usize));
         shared.recording.write_outages.borrow_mut().end_at(shared.clock.now());
         self.phase.end_measurement();
     }
@@ -406,13 +409,20 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     /// Finishes the passes that the end of the duration has cut off.
     async fn finish_passes(&self, deadline: Micros) -> Result<(), RunStartError> {
         let shared = &self.shared;
-        let finish = |pass: UnfinishedPass| self.clients[pass.client as usize].finish_pass(pass);
+        let finish = async |pass: UnfinishedPass, finishing: &Finishing| {
+            self.clients[pass.client as usize].finish_pass(pass, finishing).await
+        };
         let finishing = async {
-            let passes = Box::pin(shared.workload.unfinished_passes.finish_all(finish));
-            select(passes, pin!(shared.clock.sleep_until(deadline))).await;
+            let concurrency = shared.session.load_concurrency.get();
+            let passes =
+                shared.workload.unfinished_passes.finish_all(deadline, concurrency, finish);
+            select(Box::pin(passes), pin!(shared.clock.sleep_until(deadline))).await;
             Ok(())
         };
-        self.unless_stopped(Micros::ZERO, finishing).await
+        shared.workload.purpose_after_load.set(Some(RequestPurpose::Finishing));
+        let result = self.unless_stopped(Micros::ZERO, finishing).await;
+        shared.workload.purpose_after_load.set(None);
+        result
     }
 
     /// The load, the plan's faults and the user's actions. Never returns.

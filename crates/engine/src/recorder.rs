@@ -6,8 +6,11 @@
 //! requests were issued before it. Service times are from requests issued in the measured window;
 //! waits and response times are from requests due in it.
 //!
-//! For a request without a response (a timeout, an abort, or no connection before the end), only a
-//! lower bound of its time is known. These times are right-censored, and have their own histograms.
+//! For a request that did not succeed, only a lower bound of its time is known. These times are
+//! right-censored, and have their own histograms.
+//!
+//! A polled step is one request, which is counted with its last try and lasts from its first. Its
+//! other tries are only traffic.
 //!
 //! Times from the network stack can arrive after the response. Until then, the request has a
 //! pending entry. If they never arrive, the page's clock is used instead.
@@ -19,8 +22,7 @@ mod tallies;
 use std::collections::{BTreeMap, HashMap};
 
 use fwit_quantities::sample::{
-    HttpVersion, LatencyBreakdown, NetworkTiming, RequestOutcome, RequestSample, TimeSource,
-    TimeSourceCounts,
+    HttpVersion, LatencyBreakdown, NetworkTiming, RequestSample, TimeSource, TimeSourceCounts,
 };
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{MAX_SERIES_BUCKETS, NodeSecondStats, OperationSecondStats};
@@ -93,7 +95,9 @@ pub struct Recorder {
     statuses: Vec<(u16, u64)>,
     /// The measured requests of revoked clients that were refused. They count as aborted.
     pub expected_refusals: u64,
-    /// Redirects. As `unsent`, the requests that this machine had no resources to send.
+    /// The tries of the measured window that are only traffic.
+    pub measured_polls: u64,
+    /// Redirects and polls. As `unsent`, the requests that this machine had no resources to send.
     pub traffic: TrafficCounts,
     /// The slowest requests of the measured window.
     pub slowest: SlowestPerOperationTracker,
@@ -143,6 +147,7 @@ impl Recorder {
             errors: ErrorAggregator::default(),
             statuses: Vec::new(),
             expected_refusals: 0,
+            measured_polls: 0,
             traffic: TrafficCounts::default(),
             slowest: SlowestPerOperationTracker::default(),
         };
@@ -238,12 +243,12 @@ impl Recorder {
             self.decrement_in_flight(last_hop_node, sample.done);
         }
         self.count_outcome(&sample, last_hop_node);
-        if !sample.outcome.is_success() {
-            return self.record_unsuccessful(&sample);
+        if sample.outcome.is_success() {
+            let us = sample.response_time().0;
+            self.record_latency_in_second(sample.done, sample.op, |op| &mut op.response, us);
+        } else {
+            self.count_unsuccessful(&sample);
         }
-
-        let response_us = sample.response_time().0;
-        self.record_latency_in_second(sample.done, sample.op, |op| &mut op.response, response_us);
         match (wire, timing_ticket) {
             (Some(wire), _) => self.record_latencies(&sample, Some(&wire)),
             (None, Some(ticket)) => {
@@ -254,6 +259,38 @@ impl Recorder {
             }
             (None, None) => self.record_latencies(&sample, None),
         }
+    }
+
+    /// A try of a polled step ended, and another will follow. It no longer counts as issued.
+    pub(crate) fn record_poll(
+        &mut self,
+        sample: &RequestSample,
+        last_hop_node: Option<u16>,
+        wire: Option<&NetworkTiming>,
+    ) {
+        if let Some(last_hop_node) = last_hop_node {
+            self.decrement_in_flight(last_hop_node, sample.done);
+        }
+        let counts = self.counts_mut(self.phase_at(sample.issued), sample.first_node, sample.op);
+        counts.issued = counts.issued.saturating_sub(1);
+        self.traffic.polls += 1;
+        self.measured_polls += u64::from(self.is_in_measured_window(sample.issued));
+        if let Some(op) = self.op_second_stats_mut(sample.done, sample.op) {
+            op.polls += 1;
+        }
+        self.add_time_in_system(sample.due, sample.done);
+        if wire.is_some() {
+            self.record_at_responding_node(sample, &sample.latency_breakdown(wire), wire);
+        }
+    }
+
+    /// A polled step was cut off between two tries. Its last try becomes its one request.
+    pub(crate) fn record_step_cut_off(&mut self, step: StepPlace, sample: &RequestSample) {
+        self.counts_mut(self.phase_at(sample.issued), sample.first_node, sample.op).issued += 1;
+        self.traffic.polls = self.traffic.polls.saturating_sub(1);
+        self.count_outcome(sample, None);
+        self.record_lower_bounds(sample, None);
+        self.record_step_latency(step, sample, None, None);
     }
 
     fn count_outcome(&mut self, sample: &RequestSample, last_hop_node: Option<u16>) {
@@ -276,52 +313,50 @@ impl Recorder {
     }
 
     /// A request failed, or was aborted.
-    fn record_unsuccessful(&mut self, sample: &RequestSample) {
-        let is_issued_in_window = self.is_in_measured_window(sample.issued);
-        let is_due_in_window = self.is_in_measured_window(sample.due);
-        self.expected_refusals += u64::from(sample.is_expected_refusal && is_issued_in_window);
+    fn count_unsuccessful(&mut self, sample: &RequestSample) {
+        let is_measured = self.is_in_measured_window(sample.issued);
+        self.expected_refusals += u64::from(sample.is_expected_refusal && is_measured);
         if sample.outcome.is_error() {
-            if is_issued_in_window
-                && let Some(client) = self.clients.get_mut(sample.client as usize)
-            {
+            if is_measured && let Some(client) = self.clients.get_mut(sample.client as usize) {
                 client.errors += 1;
-            }
-            if is_issued_in_window
-                && sample.outcome == RequestOutcome::Timeout
-                && let Some(home) = self.homes.latency_mut(sample)
-            {
-                home.timeouts = home.timeouts.saturating_add(1);
-            }
-            if sample.outcome == RequestOutcome::Timeout {
-                self.record_home_in_second(sample, None);
             }
             self.record_node_failure(sample.done, sample.first_node);
             if let Some(second) = self.second_tally_mut(sample.done) {
-                let latency = sample.done.since(sample.issued);
+                let latency = sample.done.since(sample.issued) + sample.earlier_tries;
                 second.slowest = second.slowest.max(SlowestSample::new(sample, latency));
             }
         }
         self.add_time_in_system(sample.due, sample.done);
+    }
 
-        // The response would have taken longer than this, so the time is a lower bound.
-        let is_censored =
-            matches!(sample.outcome, RequestOutcome::Timeout | RequestOutcome::Aborted)
-                && !sample.is_expected_refusal;
-        if is_censored && (is_issued_in_window || is_due_in_window) {
-            let last_hop = sample.done.since(sample.sent);
-            self.latency_histograms_mut(sample).record_without_response(
-                sample,
-                last_hop,
-                is_issued_in_window,
-                is_due_in_window,
-            );
+    /// What did not succeed took at least as long as it ran.
+    fn record_lower_bounds(&mut self, sample: &RequestSample, wire: Option<&NetworkTiming>) {
+        if sample.is_expected_refusal {
+            return;
+        }
+        let parts = sample.latency_breakdown(wire);
+        let cluster_latency = parts.redirect_plus_service_time();
+        self.record_latency_in_second(
+            sample.done,
+            sample.op,
+            |op| &mut op.censored,
+            cluster_latency.0,
+        );
+        self.record_lower_bound_at_home(sample, cluster_latency);
+        let is_issued_in_window = self.is_in_measured_window(sample.issued);
+        let is_due_in_window = self.is_in_measured_window(sample.due);
+        if is_issued_in_window || is_due_in_window {
+            let histograms = self.latency_histograms_mut(sample);
+            histograms.record_unsuccessful(parts, is_issued_in_window, is_due_in_window);
         }
     }
 
     /// A request was due, but got no connection before the load ended.
-    pub(crate) fn record_never_issued(&mut self, sample: &RequestSample) {
+    pub(crate) fn record_never_issued(&mut self, sample: &RequestSample, step: Option<StepPlace>) {
         self.add_time_in_system(sample.due, sample.done);
-        if self.is_in_measured_window(sample.due) && sample.due < self.measured_to {
+        if let Some(step) = step.filter(|step| step.earlier_tries > Micros::ZERO) {
+            self.record_step_cut_off(step, sample);
+        } else if self.is_in_measured_window(sample.due) && sample.due < self.measured_to {
             self.latency_histograms_mut(sample).record_never_issued(sample.done.since(sample.due));
         }
     }
@@ -340,12 +375,13 @@ impl Recorder {
         self.measurements.total_counts(window, &|_, _| true)
     }
 
-    /// The requests of the warm-up and of the measured window.
+    /// The requests of the warm-up and of the measured window, with every try of a polled step.
     pub fn issued_count(&self) -> u64 {
         [RunPhase::Warmup, RunPhase::Measured]
             .map(|window| self.counts_in_window(window).issued)
             .iter()
-            .sum()
+            .sum::<u64>()
+            + self.traffic.polls
     }
 
     /// The number of the measured window's responses with each HTTP status.
@@ -442,14 +478,22 @@ impl Recorder {
     }
 
     fn record_latencies(&mut self, sample: &RequestSample, wire: Option<&NetworkTiming>) {
+        if !sample.outcome.is_success() {
+            return self.record_lower_bounds(sample, wire);
+        }
         let parts = sample.latency_breakdown(wire);
         let cluster_latency = parts.redirect_plus_service_time();
-        let server_time = wire.and_then(|wire| wire.server);
+        // That of the last try would leave the whole wait to the network.
+        let server_time =
+            wire.and_then(|wire| wire.server).filter(|_| sample.earlier_tries == Micros::ZERO);
         let source = time_source(wire);
 
         // The page was not running during this time.
         let suspended = parts.page_processing - MAX_PAGE_PROCESSING;
-        self.add_time_in_system(sample.due, sample.due + (parts.total() - suspended));
+        self.add_time_in_system(
+            sample.due,
+            sample.due + (parts.total() - suspended - sample.earlier_tries),
+        );
         self.record_latency_in_second(
             sample.done,
             sample.op,

@@ -1,6 +1,7 @@
 //! The path of every operation: the load, setup, preloading, read-back, cleanup and the trial all
 //! send through [`exchange`].
 
+mod added;
 pub(crate) mod captured_url;
 pub(crate) mod error_message;
 pub(crate) mod exchange;

@@ -15,6 +15,7 @@ use fwit_plan::data::PROXY_AUTHORIZATION;
 use fwit_plan::plan::{ClusterConfig, Plan, Population};
 use fwit_plan::protocol::{KeyPool, Login, Protocol};
 use fwit_quantities::units::Micros;
+use fwit_run_file::added_requests::RequestPurpose;
 use fwit_run_file::text_format::join_with_and;
 use fwit_run_file::traffic::TrafficCounts;
 use fwit_stats::random::RandomStream;
@@ -311,11 +312,15 @@ pub struct WorkloadState {
     /// By the flow that has its own clients. `None` stands for the shared ones.
     pub client_demand: RefCell<BTreeMap<Option<usize>, ClientDemand>>,
     pub unfinished_passes: UnfinishedPasses,
+    /// What the unmeasured requests are for at the moment, if the result lists them.
+    pub(crate) purpose_after_load: Cell<Option<RequestPurpose>>,
     /// The number of clients, or the rate, that the user has set.
     pub load_override: Cell<Option<f64>>,
     /// The requests of an open load that were due.
     pub due: ArrivalCount,
-    /// Those of them that were dropped, because the queue was full.
+    /// Those of them that were not the first of their pass.
+    pub due_later: Cell<u64>,
+    /// The due requests that were dropped, because the queue was full.
     pub dropped: ArrivalCount,
 }
 
@@ -334,7 +339,9 @@ impl WorkloadState {
             limit: LimitCounter::new(plan.load.limit),
             client_demand: RefCell::default(),
             unfinished_passes: UnfinishedPasses::default(),
+            purpose_after_load: Cell::default(),
             load_override: Cell::default(),
+            due_later: Cell::default(),
             due: ArrivalCount::default(),
             dropped: ArrivalCount::default(),
         }

@@ -8,6 +8,7 @@ pub(crate) mod key_owners;
 pub mod labels;
 pub(crate) mod pass;
 pub(crate) mod pass_cursor;
+pub mod remains;
 pub(crate) mod request_values;
 mod returned_ids;
 pub mod session;

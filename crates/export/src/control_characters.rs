@@ -1,7 +1,7 @@
 //! Makes an export safe to print in a terminal.
 
 /// Replaces control characters, which a terminal would execute, with their symbols: `␛` for ESC.
-pub(crate) fn control_characters_to_symbols(text: &str) -> String {
+pub fn control_characters_to_symbols(text: &str) -> String {
     const CONTROL_PICTURES: u32 = 0x2400;
     let symbol = |c: char| match c {
         '\t' | '\n' | '\r' => c,

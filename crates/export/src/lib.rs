@@ -32,6 +32,7 @@ mod seconds_csv;
 mod summary_csv;
 mod timestamps;
 
+pub use self::control_characters::control_characters_to_symbols;
 pub use self::csv_writer::text_cell;
 pub use self::embedding::{ReportView, embed_files_in_report, pack_file_for_report};
 pub use self::error::ExportError;

@@ -51,7 +51,9 @@ fn report_figures_match_page() {
             let mut expected = vec![row.op.clone().unwrap_or_else(|| "all".into())];
             for column in StatColumn::ALL {
                 let cell = latency_table_cell(column, row, measure);
-                let sign = if cell.visibility == PercentileVisibility::Greyed { "≈" } else { "" };
+                let is_rough =
+                    cell.visibility == PercentileVisibility::Greyed && !cell.text.starts_with('>');
+                let sign = if is_rough { "≈" } else { "" };
                 expected
                     .push(format!("{sign}{}", cell.text).replace('<', "&lt;").replace('>', "&gt;"));
             }

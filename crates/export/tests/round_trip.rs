@@ -34,6 +34,11 @@ fn import_text(text: &str) -> (RunFile, RunView) {
     }
 }
 
+/// A histogram's export has no other requests.
+fn percentiles_of_successes(summary: &fwit_run_file::percentiles::LatencySummary) -> [u64; 5] {
+    summary.censored.map_or(summary.at_us, |censored| censored.successes_at_us)
+}
+
 /// Checks that the relative difference is at most `relative_tolerance`.
 fn assert_near(a: f64, b: f64, relative_tolerance: f64) {
     assert!((a - b).abs() <= relative_tolerance * b.abs(), "{a} is not {b}");
@@ -55,21 +60,23 @@ fn hgrm_export_round_trips() {
             let actual = &back.total.cluster;
             assert_eq!(actual.count, expected.count, "{op:?} {measure:?}");
             assert_near(actual.mean_us, expected.mean_us, 0.000_1);
-            assert_near(actual.max_us as f64, expected.max_us as f64, 0.001);
+            if !expected.is_max_lower_bound() {
+                assert_near(actual.max_us as f64, expected.max_us as f64, 0.001);
+            }
             // Percentiles that have a row in the text are exact, to its three decimals of a ms.
             assert_near(
                 actual.at_us[Percentile::P50] as f64,
-                expected.at_us[Percentile::P50] as f64,
+                percentiles_of_successes(expected)[Percentile::P50] as f64,
                 0.001,
             );
             assert_near(
                 actual.at_us[Percentile::P90] as f64,
-                expected.at_us[Percentile::P90] as f64,
+                percentiles_of_successes(expected)[Percentile::P90] as f64,
                 0.001,
             );
             assert_near(
                 actual.at_us[Percentile::P99] as f64,
-                expected.at_us[Percentile::P99] as f64,
+                percentiles_of_successes(expected)[Percentile::P99] as f64,
                 0.01,
             );
         }
@@ -118,7 +125,7 @@ fn measure_without_series_exports_one_interval_per_operation() {
     }
     let expected = view.total.service;
     let actual = back_view.total.cluster;
-    assert_eq!((actual.count, actual.at_us), (expected.count, expected.at_us));
+    assert_eq!((actual.count, actual.at_us), (expected.count, percentiles_of_successes(&expected)));
 }
 
 /// The rows of a CSV text, by column.

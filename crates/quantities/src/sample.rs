@@ -33,6 +33,9 @@ pub struct RequestSample {
     pub redirect_overhead: Micros,
     /// When fwit received the response or learned of the failure.
     pub done: Micros,
+    /// For the last try of a polled step, how long the step had lasted at `due`. It is a part of the
+    /// service time.
+    pub earlier_tries: Micros,
     /// How it ended.
     pub outcome: RequestOutcome,
     /// It counts as aborted, because its client was revoked. Its time is no lower bound.
@@ -42,6 +45,27 @@ pub struct RequestSample {
 }
 
 impl RequestSample {
+    /// A request that is due, and counts as aborted unless it ends otherwise.
+    pub fn new(client: u32, op: u8, first_node: u16, due: Micros) -> RequestSample {
+        RequestSample {
+            client,
+            op,
+            first_node,
+            responding_node: None,
+            redirected: false,
+            due,
+            issued: due,
+            sent: due,
+            redirect: Micros::ZERO,
+            redirect_overhead: Micros::ZERO,
+            done: due,
+            earlier_tries: Micros::ZERO,
+            outcome: RequestOutcome::Aborted,
+            is_expected_refusal: false,
+            bytes: BodyByteCounts::default(),
+        }
+    }
+
     /// Time in the client-side queue: waiting for a connection, over all hops.
     pub fn connection_wait_time(&self) -> Micros {
         self.sent.since(self.due) - self.redirect
@@ -49,7 +73,7 @@ impl RequestSample {
 
     /// Response time: what a user of the cluster would have waited, from due to done.
     pub fn response_time(&self) -> Micros {
-        self.done - self.due
+        self.done - self.due + self.earlier_tries
     }
 
     /// Splits the response time into its parts. Each part begins where the previous one ends, so
@@ -74,7 +98,7 @@ impl RequestSample {
             wait: self.connection_wait_time() + queue,
             redirect: self.redirect - overhead,
             browser_queue: start.since(sent) - queue + overhead,
-            service: end.since(start),
+            service: end.since(start) + self.earlier_tries,
             page_processing: done.since(end),
             first_byte: first.map(|first| first.since(start)),
         }
@@ -102,7 +126,7 @@ pub enum RequestOutcome {
     Unavailable,
     /// No readable response: connection refused or broken, or blocked by CORS.
     Network,
-    /// No response within the plan's timeout.
+    /// No response within the plan's timeout, or not the expected one by the deadline of `retry`.
     Timeout,
     /// Aborted by the end of the run, or because this machine lacked open files, ports or memory.
     /// It says nothing about the cluster.
@@ -431,6 +455,14 @@ impl Measure {
     }
 }
 
+/// Whether requests with these counts, in the order of [`RequestOutcome::ALL`], have no latency:
+/// none succeeded or timed out, and some failed. Their times would look like those of a fast server.
+pub fn are_all_refused(outcomes: &[u64; RequestOutcome::COUNT]) -> bool {
+    let occurred = || RequestOutcome::ALL.into_iter().filter(|it| outcomes[it.index()] > 0);
+    occurred().any(RequestOutcome::is_error)
+        && !occurred().any(|it| it.is_success() || it == RequestOutcome::Timeout)
+}
+
 /// The fraction of failed requests among those that were not aborted. 0 without requests.
 pub fn error_share(errors: u64, successes: u64) -> f64 {
     errors as f64 / errors.saturating_add(successes).max(1) as f64
@@ -452,6 +484,7 @@ mod tests {
             issued: Micros(25),
             sent: Micros(60),
             redirect: Micros(20),
+            earlier_tries: Micros::ZERO,
             redirect_overhead: Micros::ZERO,
             done: Micros(125),
             outcome: RequestOutcome::Ok,

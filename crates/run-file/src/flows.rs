@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
 use crate::latencies::EncodedHistogram;
@@ -18,10 +19,17 @@ pub struct FlowResult {
     pub completed_late: u64,
     /// They have neither failed nor sent all their steps, usually because the load ended.
     pub cut_off: u64,
+    /// The passes that began in the measured window and were completed, or were cut off before they
+    /// had taken longer than every completed one. 0 in older files.
+    #[serde(default)]
+    pub begun_on_time: u64,
     /// Of the completed passes: the sums of their response times.
     pub durations: EncodedHistogram,
     /// The same for the failed passes that ended with a timeout. These are lower bounds.
     pub timed_out: EncodedHistogram,
+    /// The same for the other failed passes, and for those that were cut off. Empty in older files.
+    #[serde(default)]
+    pub unsuccessful: EncodedHistogram,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,6 +46,10 @@ pub struct FlowStepResult {
     /// The requests that it took in the passes that have reached it. Only with `retry`.
     #[serde(default)]
     pub tries: Option<u64>,
+    /// Up to version 5, the counts and latencies of its operation are those of the single tries.
+    /// Only `times` then has the whole wait.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub counts_each_try: bool,
     /// The passes that have sent it. Absent in older files.
     #[serde(default)]
     pub reached: Option<u64>,
@@ -46,15 +58,24 @@ pub struct FlowStepResult {
     pub times: Option<StepTimes>,
 }
 
-/// The cluster latencies of a step's requests in the measured window. With `retry`, the times
-/// from its first try to its last response; `timed_out` then includes the missed deadlines.
+/// The cluster latencies of a step in the measured window, with the fields of a flow.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepTimes {
     pub durations: EncodedHistogram,
     pub timed_out: EncodedHistogram,
+    #[serde(default)]
+    pub unsuccessful: EncodedHistogram,
 }
 
 impl FlowResult {
+    /// The lower bounds of the passes that were not completed. Empty if some failed, and none was
+    /// completed or timed out, as [for requests](fwit_quantities::sample::are_all_refused).
+    pub fn censored_histogram(&self) -> Histogram<u64> {
+        let are_all_refused = self.completed == 0 && self.timed_out.is_empty() && self.failed() > 0;
+        let parts = [&self.timed_out, &self.unsuccessful];
+        EncodedHistogram::sum_histograms(parts.into_iter().filter(|_| !are_all_refused))
+    }
+
     /// The passes from which the rate is computed.
     pub fn completed_in_measured_time(&self) -> u64 {
         self.completed.saturating_sub(self.completed_late)
@@ -80,18 +101,13 @@ impl FlowResult {
     }
 }
 
-/// The times of the steps with `retry` that send this operation. `None` if there are none.
-pub fn sum_retried_step_times(flows: &[FlowResult], op: &str) -> Option<StepTimes> {
-    let steps = flows.iter().flat_map(|flow| &flow.steps);
-    let retried = steps.filter(|step| step.op == op && step.tries.is_some());
-    retried.filter_map(|step| step.times.clone()).reduce(|a, b| a.sum(&b))
-}
-
 impl StepTimes {
-    fn sum(&self, other: &StepTimes) -> StepTimes {
+    #[must_use]
+    pub fn sum(&self, other: &StepTimes) -> StepTimes {
         StepTimes {
             durations: add(&self.durations, &other.durations),
             timed_out: add(&self.timed_out, &other.timed_out),
+            unsuccessful: add(&self.unsuccessful, &other.unsuccessful),
         }
     }
 }
@@ -110,6 +126,8 @@ pub fn merge_flow_results(sums: &mut Vec<FlowResult>, more: Vec<FlowResult>) {
         sum.completed = sum.completed.saturating_add(flow.completed);
         sum.completed_late = sum.completed_late.saturating_add(flow.completed_late);
         sum.cut_off = sum.cut_off.saturating_add(flow.cut_off);
+        sum.begun_on_time = sum.begun_on_time.saturating_add(flow.begun_on_time);
+        sum.unsuccessful = add(&sum.unsuccessful, &flow.unsuccessful);
         sum.durations = add(&sum.durations, &flow.durations);
         sum.timed_out = add(&sum.timed_out, &flow.timed_out);
         for (sum, step) in sum.steps.iter_mut().zip(&flow.steps) {

@@ -50,7 +50,7 @@ pub use self::totals::{
 /// The `format` field of a run file.
 pub(crate) const RUN_FORMAT_NAME: &str = "fwit-run";
 /// The current version of the file format.
-pub const RUN_FORMAT_VERSION: u32 = 5;
+pub const RUN_FORMAT_VERSION: u32 = 6;
 
 /// The maximum number of buckets for all seconds together: about 130 MB of memory, and at most 110
 /// MB of a run file. A day with 400 requests per second needs fewer.

@@ -1,6 +1,6 @@
 //! Accumulates the latency histograms of a group of requests.
 
-use fwit_quantities::sample::{LatencyBreakdown, Measure, RequestSample, TimeSource};
+use fwit_quantities::sample::{LatencyBreakdown, Measure, TimeSource};
 use fwit_quantities::units::Micros;
 use fwit_stats::histogram::{new_latency_histogram, record_latency};
 use hdrhistogram::Histogram;
@@ -20,7 +20,7 @@ pub struct LatencyHistograms {
     /// [`Measure::Cluster`] has no histogram until a request has spent time on redirects. Until
     /// then, it equals [`Measure::Service`].
     observed: [Option<Histogram<u64>>; Measure::COUNT],
-    /// Lower bounds of the latencies of requests without a response (right-censored).
+    /// Lower bounds of the latencies of requests that did not succeed (right-censored).
     censored: [Option<Histogram<u64>>; Measure::COUNT],
     /// The breakdown of the response times.
     pub breakdown: LatencyBreakdownSums,
@@ -105,31 +105,23 @@ impl LatencyHistograms {
         self.breakdown.add_request(parts, server_time, source);
     }
 
-    /// Records a request that ended without a response, `last_hop` after its last hop was sent. Its
-    /// wait for connections is known exactly.
-    pub fn record_without_response(
+    /// Records the times of a request that failed or was cut off, as lower bounds.
+    pub fn record_unsuccessful(
         &mut self,
-        sample: &RequestSample,
-        last_hop: Micros,
+        parts: LatencyBreakdown,
         is_issued_in_window: bool,
         is_due_in_window: bool,
     ) {
-        if is_issued_in_window {
-            record_latency(
-                self.censored_histogram_mut(Measure::Cluster),
-                (sample.redirect + last_hop).0,
-            );
-            record_latency(self.censored_histogram_mut(Measure::Service), last_hop.0);
-        }
-        if is_due_in_window {
-            record_latency(
-                self.observed_histogram_mut(Measure::Wait),
-                sample.connection_wait_time().0,
-            );
-            record_latency(
-                self.censored_histogram_mut(Measure::Response),
-                sample.response_time().0,
-            );
+        for (measure, time, is_in_window) in [
+            (Measure::Cluster, Some(parts.redirect_plus_service_time()), is_issued_in_window),
+            (Measure::Service, Some(parts.service), is_issued_in_window),
+            (Measure::FirstByte, parts.first_byte, is_issued_in_window),
+            (Measure::Wait, Some(parts.wait), is_due_in_window),
+            (Measure::Response, Some(parts.total()), is_due_in_window),
+        ] {
+            if let Some(time) = time.filter(|_| is_in_window) {
+                record_latency(self.censored_histogram_mut(measure), time.0);
+            }
         }
     }
 

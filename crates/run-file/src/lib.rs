@@ -7,6 +7,7 @@
 //! Files of every version can be read. They are untrusted input and are validated before use.
 //! crates/runner/tests/ has files of every version.
 
+pub mod added_requests;
 pub mod browsers;
 pub mod capacity;
 pub mod checks;

@@ -7,7 +7,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome, TimeSourceCounts};
+use fwit_quantities::sample::{
+    BodyByteCounts, Measure, RequestOutcome, TimeSourceCounts, are_all_refused,
+};
 use fwit_stats::histogram::{
     add_histogram, canonical_histogram, histogram_mean, new_latency_histogram,
 };
@@ -210,14 +212,18 @@ impl Measurements {
         self.merged_histogram(is_selected, |times| times.observed_histogram(measure))
     }
 
-    /// The selected lower bounds of latencies that are not known exactly: of timeouts, of requests
-    /// that were aborted at the end of the run, and of requests that never got a connection.
+    /// The lower bounds of the selected requests that failed, were cut off, or never got a
+    /// connection. Empty if they [were all refused](are_all_refused).
     pub fn censored_histogram(
         &self,
         measure: Measure,
         is_selected: OperationNodeFilter<'_>,
     ) -> Cow<'_, Histogram<u64>> {
-        self.merged_histogram(is_selected, |times| times.censored_histogram(measure))
+        let is_unknown =
+            are_all_refused(&self.total_counts(RunPhase::Measured, is_selected).outcomes);
+        self.merged_histogram(is_selected, |times| {
+            times.censored_histogram(measure).filter(|_| !is_unknown)
+        })
     }
 
     fn merged_histogram(

@@ -4,6 +4,8 @@ use std::ops::{Index, IndexMut};
 
 use serde::{Deserialize, Serialize};
 
+use crate::rounding::round_to_three_decimals;
+
 pub use fwit_stats::buckets::{PercentileVisibility, percentile_visibility};
 
 /// The percentiles of every table, in order.
@@ -53,16 +55,15 @@ impl<T> IndexMut<Percentile> for [T; 5] {
 pub struct LatencySummary {
     /// Number of samples.
     pub count: u64,
-    /// Mean, µs.
+    /// Mean of the successful requests, µs.
     pub mean_us: f64,
     /// Largest, µs.
     pub max_us: u64,
     /// Of the successful requests; 0 if it is unknown.
     #[serde(default)]
     pub min_us: u64,
-    /// Values at [`PERCENTILES`], µs, from the Kaplan–Meier estimator if some times are
-    /// censored. [`percentile_visibility`] decides from the number of samples whether each may be
-    /// shown.
+    /// Values at [`PERCENTILES`], µs, [including the censored times](fwit_stats::survival).
+    /// [`percentile_visibility`] decides from the number of samples whether each may be shown.
     pub at_us: [u64; 5],
     /// Censored requests, if there were any.
     #[serde(default)]
@@ -86,11 +87,14 @@ pub struct AvailableStatistics {
     pub at: [bool; 5],
 }
 
-/// Requests whose latency has only a lower bound: timeouts and aborted requests.
+/// Requests whose latency has only a lower bound, because they failed or were cut off.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct CensoredLatencies {
-    /// Number of these requests.
+    /// Number of those that took longer than the median of the successful requests.
     pub count: u64,
+    /// The count and the sum, µs, of those that raise the mean.
+    #[serde(default)]
+    pub above_mean: (u64, f64),
     /// For each percentile, whether it falls among these requests: the true value is higher than
     /// the one in `at_us`.
     pub beyond: [bool; 5],
@@ -105,6 +109,16 @@ impl LatencySummary {
     /// Number of samples behind the percentiles: successful and censored requests.
     pub fn count_including_censored(&self) -> u64 {
         self.count.saturating_add(self.censored.map_or(0, |c| c.count))
+    }
+
+    /// The mean that tables and thresholds use, µs.
+    pub fn mean_including_censored_us(&self) -> f64 {
+        let Some((count @ 1.., sum_us)) = self.censored.map(|c| c.above_mean) else {
+            return self.mean_us;
+        };
+        round_to_three_decimals(
+            (self.mean_us * self.count as f64 + sum_us) / (self.count as f64 + count as f64),
+        )
     }
 
     /// Whether the percentile is known.

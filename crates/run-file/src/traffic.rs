@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::added_requests::AddedRequests;
 use crate::client_pauses::ClientPauses;
 use crate::eviction::entry_to_evict;
 use crate::other_pages::OtherPages;
@@ -26,11 +27,17 @@ pub struct TrafficCounts {
     pub redirects: u64,
     /// Requests that were sent again, because the server had not processed them.
     pub retries: u64,
-    /// Status requests, logins, setup, verification and cleanup.
+    /// Tries of polled steps before their last one, which is the step's one request in the counts.
+    pub polls: u64,
+    /// Status requests, logins, setup, verification, and the requests of `added`.
     pub unmeasured: u64,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub added: Vec<AddedRequests>,
     /// Requests that a fixed rate made due. In a closed load, all requests if any is `unsent`.
     pub scheduled: u64,
-    /// Those of them that were never sent.
+    /// Those of them that were not the first of their pass.
+    pub scheduled_later: u64,
+    /// The scheduled requests that were never sent.
     pub unsent: u64,
     /// Why, as the end of a sentence.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -101,12 +108,15 @@ impl TrafficCounts {
     pub fn merge(&mut self, other: TrafficCounts) {
         self.redirects = self.redirects.saturating_add(other.redirects);
         self.retries = self.retries.saturating_add(other.retries);
+        self.polls = self.polls.saturating_add(other.polls);
+        self.scheduled_later = self.scheduled_later.saturating_add(other.scheduled_later);
         self.unmeasured = self.unmeasured.saturating_add(other.unmeasured);
         self.scheduled = self.scheduled.saturating_add(other.scheduled);
         self.unsent = self.unsent.saturating_add(other.unsent);
         if self.unsent_cause.is_empty() {
             self.unsent_cause = other.unsent_cause;
         }
+        other.added.into_iter().for_each(|requests| requests.add_to(&mut self.added));
         self.pauses.merge(other.pauses);
         self.routed_reads.merge(other.routed_reads);
         self.other_pages.merge(other.other_pages);

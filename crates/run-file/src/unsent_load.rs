@@ -5,9 +5,8 @@ use crate::format::RunFile;
 use crate::routed_reads::RoutedReads;
 use crate::text_format::{format_count_with_noun, format_integer};
 use crate::timeline::TimelineEventKind;
-use crate::traffic::TrafficCounts;
 
-/// A run that left a larger share of its scheduled requests unsent did not apply its load.
+/// A run that left a larger share of its arrivals unsent did not apply its load.
 pub const MAX_UNSENT_SHARE: f64 = 0.05;
 
 /// If a larger share of the reads missed their routing, the run is not what its name says.
@@ -29,23 +28,28 @@ impl RunFile {
 
     /// `only 224 of 1,200 scheduled requests were sent`, if too many are missing.
     pub fn describe_unsent_load(&self) -> Option<String> {
-        let TrafficCounts { scheduled, unsent, .. } = self.traffic;
-        self.has_too_much_unsent_load().then(|| {
-            let sent = format_integer(scheduled.saturating_sub(unsent));
-            format!("only {sent} of {} scheduled requests were sent", format_integer(scheduled))
+        (self.unexpected_unsent_share() > MAX_UNSENT_SHARE).then(|| {
+            let noun = if self.flows.is_empty() { "requests" } else { "passes" };
+            let sent = format_integer(self.arrivals().saturating_sub(self.traffic.unsent));
+            format!("only {sent} of {} scheduled {noun} were sent", format_integer(self.arrivals()))
         })
+    }
+
+    /// The share of the arrivals that were not sent whole. 0 for capacity searches and with faults,
+    /// which overload a cluster on purpose.
+    pub fn unexpected_unsent_share(&self) -> f64 {
+        let is_expected = self.capacity.is_some() || !self.faults.is_empty();
+        if is_expected { 0.0 } else { self.traffic.unsent as f64 / self.arrivals().max(1) as f64 }
+    }
+
+    /// Each is a lone request, or a pass, which ends with its first unsent request.
+    fn arrivals(&self) -> u64 {
+        self.traffic.scheduled.saturating_sub(self.traffic.scheduled_later)
     }
 
     /// A warning if the parts or browsers of a joined run do not add up to its planned load.
     pub fn describe_incomplete_parts(&self) -> Option<String> {
         let Some(joined) = &self.joined else { return incomplete_browsers_warning(&self.browsers) };
         Some(format!("This is not the planned load: {}.", joined.describe_problems()?))
-    }
-
-    fn has_too_much_unsent_load(&self) -> bool {
-        let TrafficCounts { scheduled, unsent, .. } = self.traffic;
-        // Capacity searches and faults overload a cluster on purpose.
-        let is_expected = self.capacity.is_some() || !self.faults.is_empty();
-        !is_expected && unsent as f64 > MAX_UNSENT_SHARE * scheduled as f64
     }
 }

@@ -29,6 +29,11 @@ pub fn upgrade_run(file: &mut RunFile) {
         estimates::estimate_last_hops(file);
         estimates::estimate_outcomes_per_second(file);
     }
+    if file.version < 6 {
+        for step in file.flows.iter_mut().flat_map(|flow| &mut flow.steps) {
+            step.counts_each_try = step.tries.is_some();
+        }
+    }
     // A link of any version may have left them out.
     estimates::estimate_homes(file);
     file.version = RUN_FORMAT_VERSION;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 /// Maximum number of keys that are named for each kind of remaining data.
-const MAX_REMAINING_EXAMPLES: usize = 3;
+pub const MAX_REMAINING_EXAMPLES: usize = 3;
 
 /// What happened after the load to the data that the run created.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -18,6 +18,9 @@ pub struct CleanupResult {
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub requests: BTreeSet<String>,
     pub remaining: Vec<RemainingData>,
+    /// What the run has created and not deleted, with operations that no cleanup covers.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left_behind: Vec<RemainingData>,
     /// Teardown requests that succeeded.
     pub teardown_requests: u32,
     /// The errors of teardown requests, and the last error of a delete that the plan asks for.
@@ -81,6 +84,27 @@ pub enum RemainingReason {
     Revoked,
     /// The operation has succeeded, but only a verb in it suggests that it deletes its record.
     GuessedDelete,
+    /// Writes of fwit's own keys, which the plan does not clean up.
+    NotCleanedUp,
+}
+
+impl RemainingData {
+    pub fn add_to(self, list: &mut Vec<RemainingData>) {
+        match list.iter_mut().find(|known| (&known.op, known.reason) == (&self.op, self.reason)) {
+            Some(known) => {
+                known.count = known.count.saturating_add(self.count);
+                for example in self.examples {
+                    // Several clients may have the same ID.
+                    if !known.examples.contains(&example) {
+                        known.examples.push(example);
+                    }
+                }
+                known.examples.truncate(MAX_REMAINING_EXAMPLES);
+            }
+            None if self.count > 0 => list.push(self),
+            None => {}
+        }
+    }
 }
 
 impl CleanupResult {
@@ -89,24 +113,7 @@ impl CleanupResult {
     }
 
     pub fn add_remaining(&mut self, added: RemainingData) {
-        match self
-            .remaining
-            .iter_mut()
-            .find(|known| (&known.op, known.reason) == (&added.op, added.reason))
-        {
-            Some(known) => {
-                known.count = known.count.saturating_add(added.count);
-                for example in added.examples {
-                    // Several clients may have the same ID.
-                    if !known.examples.contains(&example) {
-                        known.examples.push(example);
-                    }
-                }
-                known.examples.truncate(MAX_REMAINING_EXAMPLES);
-            }
-            None if added.count > 0 => self.remaining.push(added),
-            None => {}
-        }
+        added.add_to(&mut self.remaining);
     }
 
     /// Adds the result of another browser or cluster.
@@ -115,6 +122,7 @@ impl CleanupResult {
         self.not_found = self.not_found.saturating_add(other.not_found);
         self.teardown_requests = self.teardown_requests.saturating_add(other.teardown_requests);
         other.remaining.into_iter().for_each(|remaining| self.add_remaining(remaining));
+        other.left_behind.into_iter().for_each(|data| data.add_to(&mut self.left_behind));
         self.requests.extend(other.requests);
         self.errors.extend(other.errors);
         self.own_key_errors.extend(other.own_key_errors);

@@ -5,10 +5,7 @@
 //! once in half of all cases. Its confidence bound from [`fwit_stats::sequential`] is therefore
 //! compared instead.
 
-use std::borrow::Cow;
-
 use fwit_analysis::run::columns::percentile_name;
-use fwit_analysis::run::threshold::find_retried_step_times;
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{LiveRun, ViolatedThreshold};
@@ -21,6 +18,7 @@ use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::health::ThresholdResult;
 use fwit_stats::histogram::{histogram_mean, recorded_buckets};
 use fwit_stats::sequential::{self, BatchedRatioEstimator, ConfidenceBounds};
+use fwit_stats::survival::times_compared_with_limit;
 use hdrhistogram::Histogram;
 
 /// Measured time between checks, and before the first one.
@@ -177,11 +175,18 @@ impl ThresholdCheckInput<'_> {
         let matches_op = |op: &str, _: &str| threshold.op.as_ref().is_none_or(|name| name == op);
         let mut flows = self.live.view.file.flows.iter();
         let of_flow = flows.find(|flow| threshold.op.as_ref() == Some(&flow.name));
-        let of_step = find_retried_step_times(threshold, &self.live.view.file.flows);
-        let durations = of_flow.map(|flow| &flow.durations);
-        let histogram = match durations.or(of_step.as_ref().map(|times| &times.durations)) {
-            Some(durations) => Cow::Owned(durations.to_histogram()),
-            None => self.recorder.measurements().success_latency_histogram(measure, &matches_op),
+        let measured = self.recorder.measurements();
+        let histogram = match of_flow {
+            Some(flow) => times_compared_with_limit(
+                &flow.durations.to_histogram(),
+                &flow.censored_histogram(),
+                threshold.limit,
+            ),
+            None => times_compared_with_limit(
+                &measured.success_latency_histogram(measure, &matches_op),
+                &measured.censored_histogram(measure, &matches_op),
+                threshold.limit,
+            ),
         };
         let n = histogram.len() as f64;
         match statistic {

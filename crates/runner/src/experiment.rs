@@ -231,8 +231,13 @@ async fn clean_up_sessions<T: Transport, C: Clock + Clone>(
     let mut cleanup: Option<CleanupResult> = None;
     let mut cleaned: Vec<&Rc<WorkloadSession>> = Vec::new();
     for (index, (variant, session)) in experiment.variants.iter().zip(sessions).enumerate() {
-        let is_cleaned = cleaned.iter().any(|other| Rc::ptr_eq(other, session));
-        if is_cleaned || !variant.plan.has_cleanup_or_teardown() {
+        // The variants of one system share a session. One that cleans up does so for all.
+        let is_same = |other: &Rc<WorkloadSession>| Rc::ptr_eq(other, session);
+        let mut sharing =
+            experiment.variants.iter().zip(sessions).filter(|(_, other)| is_same(other));
+        let is_left_to_other = !variant.plan.has_cleanup_or_teardown()
+            && sharing.any(|(other, _)| other.plan.has_cleanup_or_teardown());
+        if is_left_to_other || cleaned.iter().any(|other| is_same(other)) {
             continue;
         }
         cleaned.push(session);

@@ -108,6 +108,7 @@ mod tests {
                 sent: Micros(at),
                 redirect: Micros(0),
                 redirect_overhead: Micros::ZERO,
+                earlier_tries: Micros::ZERO,
                 done: Micros(at + to_recorded_time(done - at)),
                 outcome: RequestOutcome::Ok,
                 bytes: BodyByteCounts::default(),

@@ -20,6 +20,7 @@ use fwit_engine::recorder::Recorder;
 use fwit_engine::run_state::observer::RunObserver;
 use fwit_engine::run_windows::RunWindows;
 use fwit_engine::workload::labels::ResultLabels;
+use fwit_engine::workload::remains::Remains;
 use fwit_plan::plan::Population;
 use fwit_plan::plan::serialization;
 use fwit_plan::plan::threshold::ThresholdMetric;
@@ -185,10 +186,17 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
 
     /// Until the cleanup is over, the file is only saved in case the run is interrupted.
     fn cleanup_result(&self) -> Option<CleanupResult> {
-        let is_expected = self.run.cleans_up() && self.run.shared.plan.has_cleanup_or_teardown();
-        let interrupted =
-            || is_expected.then(|| CleanupResult::skipped(CleanupSkipReason::Interrupted));
-        self.run.cleanup_result().or_else(interrupted)
+        if !self.run.cleans_up() {
+            return None;
+        }
+        let remains = Remains::new(&self.run.shared);
+        let interrupted = || {
+            self.run.shared.plan.has_cleanup_or_teardown().then(|| CleanupResult {
+                remaining: remains.awaiting_cleanup(),
+                ..CleanupResult::skipped(CleanupSkipReason::Interrupted)
+            })
+        };
+        remains.add_left_behind(self.run.cleanup_result().or_else(interrupted))
     }
 
     /// A capacity search overloads the cluster on purpose, so its limit replaces the default check
@@ -389,6 +397,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             health: file.health.verdict,
             is_final: self.is_drained_and_recorded(),
             has_unsent_load: file.describe_unsent_load().is_some(),
+            has_fixed_rate: file.plan.load.is_open(),
             measured_s,
             longest_outage: longest_outage.map(|outage| outage.duration),
             longest_outage_with_pauses: longest_outage.map(|outage| outage.with_pauses),

@@ -174,7 +174,7 @@ fn an_older_benchmark_keeps_its_differences() {
 fn results_without_uncompressed_sizes_open() {
     let (file, view) = run::read_run_with_view(fixture!("run-3.json.gz")).unwrap();
     let bytes = view.total.bytes.unwrap();
-    assert!(file.version == 5 && bytes.received.is_none() && bytes.transferred > Some(0));
+    assert!(file.version == 6 && bytes.received.is_none() && bytes.transferred > Some(0));
     let (file, view) =
         experiment::read_and_analyze_experiment(fixture!("experiment-5.json.gz")).unwrap();
     assert_eq!((file.version, view.pairs_used), (7, 4));
@@ -311,7 +311,7 @@ fn files_and_links_of_29_december_open_completely() {
 fn the_latest_results_open() {
     for bytes in [fixture!("run-4.json.gz"), fixture!("run-5.json.gz")] {
         let (file, view) = run::read_run_with_view(bytes).unwrap();
-        assert!(file.version == 5 && view.total.successes() > 0);
+        assert!(file.version == 6 && view.total.successes() > 0);
         assert!(file.checks.iter().any(|check| check.name == "requests succeed"));
     }
     for bytes in [fixture!("experiment-6.json.gz"), fixture!("experiment-7.json.gz")] {

@@ -1,6 +1,8 @@
 //! Whole runs against a REST API on a virtual clock: logins, IDs from responses, data files, setup
 //! and cleanup.
 
+mod added_requests;
+mod begun;
 mod captured_urls;
 mod cleanup;
 mod client_keys;

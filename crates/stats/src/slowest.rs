@@ -33,11 +33,12 @@ impl SlowRequestRecord {
 /// A request's latency by the page's clock. For a successful one it includes the search for the
 /// leader, which may begin before `issued`.
 fn sample_latency(sample: &RequestSample) -> Micros {
-    if sample.outcome.is_success() {
+    let last_try = if sample.outcome.is_success() {
         sample.redirect + sample.done.since(sample.sent)
     } else {
         sample.done.since(sample.issued)
-    }
+    };
+    sample.earlier_tries + last_try
 }
 
 /// Matches a request with its latency parts, which are reported separately.
@@ -157,6 +158,7 @@ mod tests {
             sent: Micros(issued),
             redirect: Micros::ZERO,
             redirect_overhead: Micros::ZERO,
+            earlier_tries: Micros::ZERO,
             done: Micros(issued + latency_us),
             outcome: RequestOutcome::Ok,
             bytes: BodyByteCounts::default(),

@@ -83,11 +83,11 @@ fn describe_too_few_samples(
     }
 }
 
-/// `None` unless the percentile falls among abandoned requests.
+/// `None` unless the percentile falls among requests that did not succeed.
 fn describe_lower_bound(summary: &LatencySummary, percentile: Percentile) -> Option<String> {
     let censored = summary.censored.filter(|_| summary.is_percentile_lower_bound(percentile))?;
     Some(format!(
-        "{} falls among the {} requests that were abandoned without a response: it is longer than \
+        "{} falls among the {} slow requests that failed or were cut off: it is longer than \
          this. For successful requests alone it is {} ms.",
         percentile_name(percentile.quantile()),
         format_integer(censored.count),
@@ -98,7 +98,10 @@ fn describe_lower_bound(summary: &LatencySummary, percentile: Percentile) -> Opt
 /// In milliseconds. A dash if there are no samples.
 pub(crate) fn format_mean(summary: &LatencySummary) -> String {
     let is_known = summary.count > 0 && summary.has_mean();
-    mark_if_approximate(summary, if is_known { format_ms(summary.mean_us) } else { "–".into() })
+    mark_if_approximate(
+        summary,
+        if is_known { format_ms(summary.mean_including_censored_us()) } else { "–".into() },
+    )
 }
 
 /// In milliseconds. A dash if there are no samples.
@@ -125,10 +128,10 @@ fn format_ms_or_lower_bound(is_lower_bound: bool, us: u64) -> String {
     format!("{}{}", if is_lower_bound { "> " } else { "" }, format_ms(us as f64))
 }
 
-/// Explains censored requests, which were abandoned without a response, and lists the percentiles
+/// Explains censored requests, which failed or were cut off, and lists the percentiles
 /// of successful requests only. `None` if no request was censored.
 pub(crate) fn censored_requests_note(summary: &LatencySummary) -> Option<String> {
-    let censored = summary.censored?;
+    let censored = summary.censored.filter(|censored| censored.count > 0)?;
     let describe_percentile = |percentile: Percentile| {
         let p = percentile.quantile();
         let us = censored.successes_at_us[percentile];
@@ -136,17 +139,15 @@ pub(crate) fn censored_requests_note(summary: &LatencySummary) -> Option<String>
         known.then(|| format!("{} {} ms", percentile_name(p), format_ms(us as f64)))
     };
     let list: Vec<_> = Percentile::ALL.into_iter().filter_map(describe_percentile).collect();
-    let censored_count = format_integer(censored.count);
-    let are = if censored.count == 1 { "request was" } else { "requests were" };
+    let requests = format_count_with_noun(censored.count, "slow request");
     let successful_only = if list.is_empty() {
         String::new()
     } else {
         format!(" Successful requests alone: {}.", list.join(", "))
     };
     Some(format!(
-        "{censored_count} {are} abandoned without a response (timeout, Stop, or no free \
-         connection). Percentiles count these requests as slower than the time that was \
-         waited.{successful_only}"
+        "The latencies include {requests} that did not succeed, with the time until the failure \
+         or the end of the run.{successful_only}"
     ))
 }
 

@@ -1,5 +1,6 @@
 //! Text and tables for the parts of one run's result.
 
+pub(crate) mod added_requests;
 pub mod browser;
 pub mod capacity;
 pub mod checks;

@@ -169,14 +169,9 @@ impl GeneratedPlan {
         assert_eq!(reported.reached[0], passes.len() as u64, "{flow:?} in {self:?}");
         // One that was cut off may still have waited for its first connection.
         assert!((result.ended()..=result.ended() + result.cut_off).contains(&reported.reached[0]));
-        if self.counts_passes {
-            assert_eq!(reported, logged, "{flow:?} in {self:?}");
-        }
-        // The rest of a pass that the end has cut off is sent unmeasured, and without pauses.
-        let unmeasured = logged.completed.checked_sub(reported.completed);
-        assert!(unmeasured.is_some_and(|count| count <= result.cut_off), "{flow:?} in {self:?}");
-        let hurried = passes.iter().filter(|pass| !has_all_pauses(pass)).count() as u64;
-        assert!(hurried <= result.cut_off, "{hurried} of {flow:?} in {self:?}");
+        assert_eq!(reported, logged, "{flow:?} in {self:?}");
+        assert!(!self.counts_passes || result.cut_off == 0, "{flow:?} in {self:?}");
+        assert!(passes.iter().all(has_all_pauses), "{flow:?} in {self:?}");
     }
 
     /// `level` is the clients or the rate that these passes share.
@@ -245,26 +240,35 @@ impl GeneratedFlow {
         json!({ field: level, "steps": Value::from_iter(steps) })
     }
 
-    /// Also checks that each pass has exactly the requests that its responses call for.
+    /// Also checks that each pass has exactly the requests that its responses call for, unless the
+    /// end has cut it off.
     fn recount(&self, passes: &[Pass<'_>]) -> Counts {
         let mut counts = Counts::new(self.steps.len());
         for pass in passes {
             let (mut requests, mut failed) = (pass.iter().peekable(), Vec::new());
+            let mut is_cut_off = false;
             for (index, step) in self.steps.iter().enumerate() {
                 if matches!(step, Step::Needs(supplier) if failed.contains(supplier)) {
                     continue;
                 }
                 let is_of_step = |it: &&&ApiRequest| segment(it, 1) == index.to_string();
                 let tries = Vec::from_iter(std::iter::from_fn(|| requests.next_if(is_of_step)));
-                let last = tries.last().unwrap_or_else(|| panic!("no step {index} in {pass:?}"));
+                let Some(last) = tries.last() else {
+                    is_cut_off = true;
+                    break;
+                };
                 let expected = if *step == Step::Poll { tries_until_done(last) } else { 1 };
-                assert!(tries.len() == expected || tries.len() < expected && last.status == 400);
+                assert!(tries.len() <= expected);
+                is_cut_off = tries.len() < expected && last.status != 400;
                 assert!(tries.iter().rev().skip(1).all(|it| it.status == 200), "{pass:?}");
                 if let Step::Needs(supplier) = step {
                     assert_eq!(segment(last, 3), value_of(*supplier, last));
                 }
                 counts.reached[index] += 1;
                 counts.tries[index] += tries.len() as u64;
+                if is_cut_off {
+                    break;
+                }
                 if last.status == 400 {
                     let Counts { failed_first, failed_later, .. } = &mut counts;
                     (if failed.is_empty() { failed_first } else { failed_later })[index] += 1;
@@ -275,7 +279,7 @@ impl GeneratedFlow {
                 }
             }
             assert!(requests.next().is_none(), "{pass:?} of {self:?}");
-            counts.completed += u64::from(failed.is_empty());
+            counts.completed += u64::from(failed.is_empty() && !is_cut_off);
         }
         counts
     }
@@ -285,7 +289,7 @@ impl GeneratedFlow {
 fn has_all_pauses(pass: &Pass<'_>) -> bool {
     let repeated = pass.windows(2).filter(|pair| pair[0].path == pair[1].path).count() as u64;
     let lasted = pass[pass.len() - 1].at.since(pass[0].at);
-    lasted >= Micros(1_000 * (THINK_MS + repeated * RETRY_MS))
+    pass.len() == 1 || lasted >= Micros(1_000 * (THINK_MS + repeated * RETRY_MS))
 }
 
 impl Counts {

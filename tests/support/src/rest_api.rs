@@ -8,8 +8,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Instant;
 
 use fwit_engine::environment::{
-    Clock, EventStream, EventStreamItem, Transport, TransportError, TransportRequest,
-    TransportResponse,
+    Clock, ConcurrencyLimits, EventStream, EventStreamItem, Transport, TransportError,
+    TransportRequest, TransportResponse,
 };
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_plan::plan::BaseUrl;
@@ -69,7 +69,8 @@ pub const CONNECTION_REFUSED: u16 = 1;
 
 /// Replaces the response to some requests. It may change the items. A string is sent as it is, and
 /// the members `location`, `retry_after` and `cookies` (a list) also become headers. On the virtual
-/// clock, the status 0 means that no response is sent, and only a redirect to a path is visible.
+/// clock, the status 0 means that no response is sent, the member `delay_ms` delays the response,
+/// and only a redirect to a path is visible.
 pub type Override =
     Box<dyn FnMut(&ApiRequest, &mut BTreeMap<String, Value>) -> Option<(u16, Value)> + Send>;
 
@@ -84,6 +85,8 @@ pub struct ApiState {
     pub requests: Vec<ApiRequest>,
     pub respond_instead: Option<Override>,
     pub omits_cors: bool,
+    /// Otherwise, on the virtual clock, a client has the connections of a browser.
+    pub has_unlimited_connections: bool,
     /// The time at which each token expires.
     tokens: BTreeMap<String, Micros>,
     last_id: u64,
@@ -263,6 +266,13 @@ impl EventStream for ScriptedEvents {
 impl Transport for RestApi {
     type Events = ScriptedEvents;
 
+    fn concurrency_limits(&self) -> ConcurrencyLimits {
+        match self.state().has_unlimited_connections {
+            true => ConcurrencyLimits::UNBOUNDED,
+            false => ConcurrencyLimits::BROWSER,
+        }
+    }
+
     async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         let one_way = || self.clock.sleep_until(self.clock.now() + Micros(1_000));
         one_way().await;
@@ -291,6 +301,9 @@ impl Transport for RestApi {
         });
         if status == 0 {
             return std::future::pending().await;
+        }
+        if let Some(ms) = body["delay_ms"].as_u64() {
+            self.clock.sleep_until(self.clock.now() + Micros(1_000 * ms)).await;
         }
         if status == CONNECTION_REFUSED {
             return Err(TransportError::Network("connection refused".into()));

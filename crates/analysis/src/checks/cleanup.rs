@@ -27,9 +27,51 @@ pub(super) fn evaluate_cleanup(
     plan.has_checked_cleanup().then(|| (cleanup_status(checked, plan), describe_cleanup(checked)))
 }
 
-/// A sentence on the keys that fwit removes unless the plan has `cleanup`. `None` if there were none.
-pub fn describe_removal_of_own_keys(cleanup: &CleanupResult, plan: &PlanFile) -> Option<String> {
+/// What no check says about a run's data: the removal of fwit's own keys, and what else remains.
+/// `None` if there was neither.
+pub fn describe_unchecked_cleanup(cleanup: &CleanupResult, plan: &PlanFile) -> Option<String> {
+    let sentences = [describe_removal_of_own_keys(cleanup, plan), describe_left_behind(cleanup)];
+    sentences.into_iter().flatten().reduce(|all, next| all + " " + &next)
+}
+
+fn describe_left_behind(cleanup: &CleanupResult) -> Option<String> {
+    let list = list_remaining(&cleanup.left_behind, |data| {
+        let RemainingData { op, count, .. } = data;
+        let examples = describe_examples(data);
+        match data.reason {
+            RemainingReason::NotCleanedUp => {
+                format!("the keys of {} of “{op}”", format_count_with_noun(*count, "write"))
+            }
+            RemainingReason::NotProvenNew => format!(
+                "{} of “{op}” that may have existed before{examples}",
+                format_count_with_noun(*count, "record")
+            ),
+            _ => format!("{} of “{op}”{examples}", format_count_with_noun(*count, "record")),
+        }
+    });
+    let exception =
+        if cleanup.teardown_requests > 0 { ", unless the teardown has removed them" } else { "" };
+    (!list.is_empty()).then(|| format!("Left behind{exception}: {}.", list.join("; ")))
+}
+
+fn list_remaining(
+    all: &[RemainingData],
+    describe: impl Fn(&RemainingData) -> String,
+) -> Vec<String> {
+    let mut list = Vec::from_iter(all.iter().take(MAX_LISTED).map(describe));
+    let more = all.len() - list.len();
+    list.extend((more > 0).then(|| format!("data of {more} more operations")));
+    list
+}
+
+fn describe_examples(RemainingData { examples, .. }: &RemainingData) -> String {
+    if examples.is_empty() { String::new() } else { format!(", such as {}", examples.join(", ")) }
+}
+
+/// fwit removes them unless the plan has `cleanup`.
+fn describe_removal_of_own_keys(cleanup: &CleanupResult, plan: &PlanFile) -> Option<String> {
     let keys = CleanupResult {
+        left_behind: Vec::new(),
         teardown_requests: 0,
         errors: cleanup.own_key_errors.clone(),
         // Otherwise the check says so.
@@ -101,11 +143,7 @@ fn describe_cleanup(cleanup: &CleanupResult) -> String {
         let requests = format_count_with_noun(cleanup.teardown_requests.into(), "teardown request");
         parts.push(format!("{requests} succeeded"));
     }
-    parts.extend(cleanup.remaining.iter().take(MAX_LISTED).map(describe_remaining));
-    if cleanup.remaining.len() > MAX_LISTED {
-        let more = cleanup.remaining.len() - MAX_LISTED;
-        parts.push(format!("data of {more} more operations remains"));
-    }
+    parts.extend(list_remaining(&cleanup.remaining, describe_remaining));
     parts.extend(describe_cleanup_errors(&cleanup.errors));
     if parts.is_empty() { "there was nothing to delete".into() } else { parts.join("; ") }
 }
@@ -123,13 +161,9 @@ fn describe_cleanup_errors(errors: &[String]) -> impl Iterator<Item = String> {
 }
 
 fn describe_remaining(remaining: &RemainingData) -> String {
-    let RemainingData { op, count, examples, .. } = remaining;
+    let RemainingData { op, count, .. } = remaining;
     let writes = format!("the data of {} of “{op}”", format_count_with_noun(*count, "write"));
-    let examples = if examples.is_empty() {
-        String::new()
-    } else {
-        format!(", such as {}", examples.join(", "))
-    };
+    let examples = describe_examples(remaining);
     let keys = format!("{} of “{op}”{examples}", format_count_with_noun(*count, "key"));
     match remaining.reason {
         RemainingReason::NotFound => format!("may remain: {keys}, which the delete did not find"),
@@ -140,6 +174,7 @@ fn describe_remaining(remaining: &RemainingData) -> String {
             "may remain: {} to which “{op}” was sent (if that deletes them, add “effect: delete”)",
             format_count_with_noun(*count, "record")
         ),
+        RemainingReason::NotCleanedUp => format!("remaining: {writes}"),
         RemainingReason::Revoked => format!("may remain: {keys}, whose client was revoked"),
         RemainingReason::NotDeleted => format!("not deleted: {keys}"),
         RemainingReason::NotProvenNew => {

@@ -57,11 +57,17 @@ pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
     let rest: OutcomeCounts =
         file.totals.iter().filter(|(op, _)| has_no_threshold(op)).map(|(_, c)| c).sum();
     let ended = rest.successes().saturating_add(rest.errors());
-    let has_enough = thresholds.is_empty() || ended >= MIN_REQUESTS_TO_FAIL;
+    let is_all = file.totals.keys().all(|op| has_no_threshold(op));
+    let has_enough = is_all || ended >= MIN_REQUESTS_TO_FAIL;
     if has_enough && are_most_requests(rest.errors() as f64 / ended as f64) {
-        let scope = if thresholds.is_empty() { "" } else { " in operations without a threshold" };
+        let scope = if is_all { "" } else { " in operations without a threshold" };
         let error = describe_most_frequent_error(file, has_no_threshold);
         return (Failed, format!("{}{scope}{error}", describe_failure_count(&rest)));
+    }
+    if total.not_found == total.successes() {
+        let requests = format_count_with_noun(total.not_found, "request");
+        let advice = "Check the path, or write the keys first";
+        return (NotChecked, format!("all {requests} without an error found nothing. {advice}"));
     }
     // Clients pause after failed connections, so an outage adds few errors.
     if total_outage_s(file) > MOSTLY_FAILED_SHARE * file.window.measured_s {
@@ -80,12 +86,13 @@ pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
 
 /// The operations whose errors the plan expects, because it has a threshold for them.
 ///
-/// The operation of each error threshold; `None` for one that covers all operations.
+/// The operation or flow of each error threshold; `None` for one that covers all operations.
 struct ErrorThresholds(Vec<Option<String>>);
 
 impl ErrorThresholds {
     fn of_run(file: &RunFile) -> ErrorThresholds {
-        let ops: Vec<&str> = file.operations.iter().map(|op| op.name.as_str()).collect();
+        let flows = file.flows.iter().map(|flow| flow.name.as_str());
+        let ops = Vec::from_iter(file.operations.iter().map(|op| op.name.as_str()).chain(flows));
         // A capacity search skips the plan's thresholds, but they still say which errors are
         // expected.
         let skipped = file.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
@@ -94,10 +101,6 @@ impl ErrorThresholds {
         ErrorThresholds(
             parsed.filter(|t| t.metric == ThresholdMetric::Errors).map(|t| t.op).collect(),
         )
-    }
-
-    fn is_empty(&self) -> bool {
-        self.0.is_empty()
     }
 
     /// Whether a threshold applies to the operation: its own, or one for all operations.
@@ -273,12 +276,27 @@ pub(super) fn flow_check(flow: &str) -> Check {
     Check::new(CheckKind::Flow, format!("flow {flow} completes"))
 }
 
-pub(super) fn evaluate_flow(flow: &FlowResult) -> StatusAndDetail {
+/// Whether more than half of the passes failed. Those don't count whose flow or step has a threshold
+/// for errors. One for all requests says nothing about passes, because the other steps dilute it.
+fn have_most_passes_failed(flow: &FlowResult, file: &RunFile) -> bool {
+    let thresholds = ErrorThresholds::of_run(file);
+    let unexpected = flow.steps.iter().filter(|step| !thresholds.has_own_for(&step.op));
+    let failed: f64 = unexpected.map(|step| step.failed as f64).sum();
+    // A pass may fail early, while those that will succeed are still running.
+    let others = flow.completed.max(flow.begun_on_time) as f64;
+    // A capacity search overloads the cluster on purpose.
+    file.capacity.is_none()
+        && !thresholds.has_own_for(&flow.name)
+        && are_most_requests(failed / (failed + others))
+}
+
+pub(super) fn evaluate_flow(flow: &FlowResult, file: &RunFile) -> StatusAndDetail {
     let completed = format!("{} completed", format_count_with_noun(flow.completed, "pass"));
     match flow.most_failing_step() {
         Some((index, step)) => {
             let extent = if step.failed == flow.failed() { "" } else { ", most often" };
-            let status = if flow.completed == 0 { Failed } else { Passed };
+            let has_failed = flow.completed == 0 || have_most_passes_failed(flow, file);
+            let status = if has_failed { Failed } else { Passed };
             (
                 status,
                 format!(
@@ -320,7 +338,11 @@ pub(super) fn evaluate_load_completed(file: &RunFile) -> StatusAndDetail {
         RunEndReason::Stopped if is_aborted => (Inconclusive, "a threshold ended it early".into()),
         RunEndReason::Stopped => (Inconclusive, "it was stopped early".into()),
         RunEndReason::Completed => match file.describe_unsent_load() {
-            Some(unsent) => (Inconclusive, format!("{unsent}: {}", file.traffic.unsent_cause)),
+            Some(unsent) => {
+                let is_most = are_most_requests(file.unexpected_unsent_share());
+                let status = if is_most { NotChecked } else { Inconclusive };
+                (status, format!("{unsent}: {}", file.traffic.unsent_cause))
+            }
             None => (Passed, describe_complete_load(file).into()),
         },
     }

@@ -82,7 +82,7 @@ pub(super) fn analyze_among_others(
         own_keys: file
             .cleanup
             .as_ref()
-            .and_then(|cleanup| crate::checks::describe_removal_of_own_keys(cleanup, &file.base)),
+            .and_then(|cleanup| crate::checks::describe_unchecked_cleanup(cleanup, &file.base)),
         comparisons: compared.comparisons,
         judged: JudgedExperiment {
             period_metrics: metrics.into(),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::ratio::{describe_ratio, format_ratio_range, format_ratio_short};
-use fwit_quantities::sample::Measure;
+use fwit_quantities::sample::{Measure, are_all_refused};
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 use fwit_stats::buckets::{BucketedSample, PercentileVisibility, percentile_visibility};
 use fwit_stats::histogram::new_latency_histogram;
@@ -82,7 +82,7 @@ fn latencies_of_group(
 ) -> LatencyDistribution {
     let latencies = sum_latencies(run, measure, |op| group.includes(kind_of(run, op)));
     let ended = count_outcomes(run, group);
-    // Other errors have no latency, and may have come at once.
+    // Other errors may have come at once.
     if 2 * ended.timeout > ended.errors() + ended.successes() {
         return latencies.with_timeout_as_fallback(run.plan.load.timeout_ms * 1e3);
     }
@@ -106,7 +106,7 @@ fn latencies_by_operation(
     for flow in &run.flows {
         let durations = LatencyDistribution::from_histograms(
             &flow.durations.to_histogram(),
-            &flow.timed_out.to_histogram(),
+            &flow.censored_histogram(),
         );
         by_op.insert(flow.name.clone(), durations);
     }
@@ -124,11 +124,12 @@ fn sum_latencies(
     {
         entry.hist.add_to(&mut successes);
     }
+    let ended: OutcomeCounts =
+        run.totals.iter().filter(|(op, _)| includes_op(op)).map(|(_, counts)| counts).sum();
     let mut lower_bounds = new_latency_histogram();
-    for entry in
-        run.censored.iter().filter(|entry| entry.measure == measure && includes_op(&entry.op))
-    {
-        entry.hist.add_to(&mut lower_bounds);
+    if !are_all_refused(&ended.counts_by_outcome()) {
+        let entries = run.censored.iter().filter(|it| it.measure == measure && includes_op(&it.op));
+        entries.for_each(|entry| entry.hist.add_to(&mut lower_bounds));
     }
     LatencyDistribution::from_histograms(&successes, &lower_bounds)
 }
@@ -154,7 +155,7 @@ impl LatencyDistribution {
                 lower_bounds: bounds.clone(),
             })
         };
-        let censored = (!bounds.is_empty()).then(censored);
+        let censored = (survival::count_slow_censored(successes, bounds) > 0).then(censored);
         LatencyDistribution {
             successes: BucketedSample::from_histogram(successes),
             censored,
@@ -169,18 +170,8 @@ impl LatencyDistribution {
             return self.timeout_if_mostly_failed;
         }
         let Some(censored) = &self.censored else { return self.successes.interpolated_quantile(p) };
-        // If the percentile falls among latencies with only a lower bound, the largest known time
-        // is used. Excluding the period instead would exclude the worst failures.
-        let found = survival::interpolated_censored_quantile(
-            &censored.successes,
-            &censored.lower_bounds,
-            p,
-        );
-        Some(
-            found.unwrap_or_else(|| {
-                censored.successes.max().max(censored.lower_bounds.max()) as f64
-            }),
-        )
+        // A lower bound is used too. Excluding the period would exclude the worst failures.
+        censored.quantile(p).map(|(us, _)| us)
     }
 
     /// For operations of which most requests timed out.
@@ -194,13 +185,15 @@ impl LatencyDistribution {
             || self.timeout_if_mostly_failed.is_some()
     }
 
-    /// Includes those with only a lower bound.
+    /// Includes the slow ones with only a lower bound.
     pub(super) fn sample_count(&self) -> u64 {
-        let bounds = self.censored.as_ref().map_or(0, |censored| censored.lower_bounds.len());
+        let bounds = self.censored.as_ref().map_or(0, |censored| {
+            survival::count_slow_censored(&censored.successes, &censored.lower_bounds)
+        });
         self.successes.sample_count().saturating_add(bounds)
     }
 
-    /// The share of requests that took longer, or got no response.
+    /// The share of requests that took longer, or were slow and did not succeed.
     pub(super) fn share_above(&self, us: f64) -> f64 {
         let successes = self.successes.sample_count() as f64;
         let faster = if successes > 0.0 { successes * self.successes.cdf(us) } else { 0.0 };
@@ -210,8 +203,7 @@ impl LatencyDistribution {
     /// Whether the percentile is only a lower bound.
     fn is_lower_bound(&self, p: f64) -> bool {
         let bound = |censored: &CensoredHistograms| {
-            survival::interpolated_censored_quantile(&censored.successes, &censored.lower_bounds, p)
-                .is_none()
+            censored.quantile(p).is_some_and(|(_, is_bound)| is_bound)
         };
         let is_timeout = |timeout_us: f64| self.quantile(p) == Some(timeout_us);
         self.censored.as_deref().is_some_and(bound)
@@ -224,6 +216,13 @@ impl LatencyDistribution {
 struct CensoredHistograms {
     successes: Histogram<u64>,
     lower_bounds: Histogram<u64>,
+}
+
+impl CensoredHistograms {
+    /// Also whether it is a lower bound.
+    fn quantile(&self, p: f64) -> Option<(f64, bool)> {
+        survival::interpolated_censored_quantile(&self.successes, &self.lower_bounds, p)
+    }
 }
 
 /// The operations whose latencies a metric combines.

@@ -265,7 +265,7 @@ mod tests {
     fn profile(latencies_us: [u64; 2], is_steady: bool) -> RunProfile {
         let mut hist = SparseHistogram::default();
         latencies_us.repeat(100).into_iter().for_each(|us| hist.record(us));
-        let reads = HomeLatency { op: "get".into(), kind: OperationKind::Read, hist, timeouts: 0 };
+        let reads = HomeLatency { hist, ..HomeLatency::new("get".into(), OperationKind::Read) };
         let mut file = RunFile::new(Default::default());
         file.plan.read_from = Some(ReadRouting::Followers);
         file.homes.push(HomeRecord { node: "n1".into(), clients: 4, latency: vec![reads] });

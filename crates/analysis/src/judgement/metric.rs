@@ -302,7 +302,7 @@ pub(crate) struct RunValue {
     pub is_of_failures: bool,
 }
 
-/// These errors have no latency, so a few timeouts would decide the percentiles.
+/// These errors may have come at once, so a few slow requests would decide the percentiles.
 fn has_mostly_untimed_errors(run: &RunView, scope: &Scope) -> bool {
     let rows = match scope {
         Scope::All => vec![&run.total],

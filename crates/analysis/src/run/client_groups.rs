@@ -453,7 +453,7 @@ mod tests {
                 for (op, us, count) in [("local", local_us, local_count), ("quorum", 200_000, 100)]
                 {
                     let (kind, hist) = (OperationKind::Read, Default::default());
-                    let mut latency = HomeLatency { op: op.into(), kind, hist, timeouts: 0 };
+                    let mut latency = HomeLatency { hist, ..HomeLatency::new(op.into(), kind) };
                     (0..count).for_each(|_| latency.hist.record(us));
                     home.add_latency(&latency);
                 }

@@ -101,9 +101,8 @@ impl StatColumn {
         match self {
             StatColumn::Count => Some(row.successes() as f64),
             StatColumn::Rate => Some(row.rate_per_s),
-            StatColumn::Mean => {
-                (summary.count > 0 && summary.has_mean()).then_some(summary.mean_us)
-            }
+            StatColumn::Mean => (summary.count > 0 && summary.has_mean())
+                .then(|| summary.mean_including_censored_us()),
             StatColumn::Percentile(percentile) => {
                 summary.percentile_us_if_enough_samples(percentile).map(|us| us as f64)
             }
@@ -146,8 +145,7 @@ impl StatColumn {
         }
     }
 
-    /// Whether the value is only a lower bound, because requests without a response are among the
-    /// slowest.
+    /// Whether the value is only a lower bound, because the slower requests did not succeed.
     pub(crate) fn is_lower_bound(self, row: &StatsRow, measure: Measure) -> bool {
         matches!(self, StatColumn::Percentile(p) if row.latency(measure).is_percentile_lower_bound(p))
     }

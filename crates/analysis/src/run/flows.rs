@@ -23,8 +23,11 @@ pub fn build_flow_rows(file: &RunFile) -> Vec<StatsRow> {
 
 /// The duration is both its cluster latency and its response time.
 fn build_flow_row(flow: &FlowResult, measured_s: f64) -> StatsRow {
-    let duration =
-        summarize_with_censored(&flow.durations.to_histogram(), &flow.timed_out.to_histogram());
+    let duration = summarize_with_censored(
+        &flow.durations.to_histogram(),
+        &flow.censored_histogram(),
+        flow.timed_out.count(),
+    );
     let timeouts = flow.timed_out.count().min(flow.failed());
     let completed = flow.completed_in_measured_time();
     let mut outcomes = [0; RequestOutcome::COUNT];
@@ -59,9 +62,13 @@ pub fn build_step_rows(file: &RunFile, by_op: &[StatsRow]) -> Vec<Vec<StatsRow>>
     file.flows.iter().map(|flow| flow.steps.iter().map(row_of).collect()).collect()
 }
 
-pub fn build_step_row(times: &StepTimes) -> StatsRow {
+pub(super) fn build_step_row(times: &StepTimes) -> StatsRow {
+    // Without a success or a timeout, the step may only have been refused.
+    let has_latency = times.durations.count() + times.timed_out.count() > 0;
+    let bounds = [&times.timed_out, &times.unsuccessful].into_iter().filter(|_| has_latency);
+    let bounds = EncodedHistogram::sum_histograms(bounds);
     let time =
-        summarize_with_censored(&times.durations.to_histogram(), &times.timed_out.to_histogram());
+        summarize_with_censored(&times.durations.to_histogram(), &bounds, times.timed_out.count());
     let mut outcomes = [0; RequestOutcome::COUNT];
     outcomes[RequestOutcome::Ok.index()] = times.durations.count();
     outcomes[RequestOutcome::Timeout.index()] = times.timed_out.count();
@@ -109,6 +116,7 @@ pub(super) fn select_passes(file: &RunFile, range: std::ops::Range<u32>) -> Vec<
                 op: step.op.clone(),
                 failed,
                 reached,
+                counts_each_try: step.counts_each_try,
                 times,
                 ..FlowStepResult::default()
             }
@@ -124,6 +132,7 @@ pub(super) fn select_passes(file: &RunFile, range: std::ops::Range<u32>) -> Vec<
             completed: sum.completed(),
             durations: encode(&sum.durations),
             timed_out: encode(&sum.timed_out),
+            unsuccessful: encode(&sum.unsuccessful),
             ..FlowResult::default()
         }
     };

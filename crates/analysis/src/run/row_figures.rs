@@ -12,34 +12,45 @@ pub(super) fn rate_per_second(count: u64, seconds: f64) -> f64 {
     if seconds > 0.0 { count as f64 / seconds } else { 0.0 }
 }
 
+/// Whether so many requests timed out that they decide a quantile, however long the others took.
+pub(super) fn is_among_timeouts(quantile: f64, successes: u64, timeouts: u64) -> bool {
+    // The tolerance is for rounding.
+    timeouts as f64 > (1.0 - quantile + 1e-12) * (timeouts as f64 + successes as f64)
+}
+
 /// Count, mean and percentiles.
 pub fn summarize_histogram(histogram: &Histogram<u64>) -> LatencySummary {
-    summarize_with_censored(histogram, &new_latency_histogram())
+    summarize_with_censored(histogram, &new_latency_histogram(), 0)
 }
 
 /// Count, mean and percentiles, including censored requests, for which only a lower bound is known.
-/// Count and mean exclude the censored requests.
+/// `timeouts` of them may have taken any time.
 pub fn summarize_with_censored(
     histogram: &Histogram<u64>,
     censored: &Histogram<u64>,
+    timeouts: u64,
 ) -> LatencySummary {
-    let Some(found) = survival::kaplan_meier_quantiles(histogram, censored, &PERCENTILES) else {
+    let Some(found) = survival::censored_quantiles(histogram, censored, &PERCENTILES) else {
         return LatencySummary::default();
     };
     let longest = survival::censored_maximum(histogram, censored);
     let estimate_at = |i: usize| found.get(i).copied();
+    let slow_censored = survival::count_slow_censored(histogram, censored);
+    let above_mean = survival::censored_times_above_mean(histogram, censored);
     LatencySummary {
         count: histogram.len(),
         min_us: histogram.min(),
         mean_us: round_to_three_decimals(histogram_mean(histogram)),
         max_us: longest.map_or(0, CensoredEstimate::value),
         at_us: std::array::from_fn(|i| estimate_at(i).map_or(0, CensoredEstimate::value)),
-        censored: (!censored.is_empty()).then(|| CensoredLatencies {
-            count: censored.len(),
+        censored: (slow_censored > 0 || above_mean.0 > 0).then(|| CensoredLatencies {
+            count: slow_censored,
+            above_mean,
             beyond: std::array::from_fn(|i| {
                 estimate_at(i).is_some_and(CensoredEstimate::is_lower_bound)
+                    || is_among_timeouts(PERCENTILES[i], histogram.len(), timeouts)
             }),
-            max_beyond: longest.is_some_and(CensoredEstimate::is_lower_bound),
+            max_beyond: timeouts > 0 || longest.is_some_and(CensoredEstimate::is_lower_bound),
             successes_at_us: PERCENTILES.map(|p| histogram.value_at_quantile(p)),
         }),
         reported: None,

@@ -78,8 +78,8 @@ fn extract_selection_with_view(
 /// Returns a part of a run, as a run file.
 ///
 /// If seconds are selected, the latencies are those that a file has per second: cluster latencies
-/// and response times of successful requests, with two significant digits, for all nodes together.
-/// Otherwise they have three digits, and censored requests are included with their lower bounds.
+/// and response times, with two significant digits, for all nodes together. Otherwise they have
+/// three digits.
 pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
     let mut part = file.clone();
     super::exact_figures::select_shared_view(&mut part, selection);
@@ -172,6 +172,7 @@ struct OperationSums {
     outcomes: [u64; RequestOutcome::COUNT],
     cluster: SparseHistogram,
     response: SparseHistogram,
+    censored: SparseHistogram,
 }
 
 /// Selects seconds, for the operations that are left. Times then count from `from`.
@@ -211,6 +212,7 @@ fn sum_by_operation(seconds: &[PerSecondRecord]) -> BTreeMap<&String, OperationS
         sums.errors += u64::from(stats.errors);
         sums.cluster.merge(&stats.cluster);
         sums.response.merge(&stats.response);
+        sums.censored.merge(&stats.censored);
     }
     by_op
 }
@@ -229,7 +231,9 @@ fn record_operation(measured: &mut Measurements, file: &RunFile, op: &str, sums:
     for (measure, successes) in
         [(Measure::Cluster, &sums.cluster), (Measure::Response, &sums.response)]
     {
-        if timeouts > 0
+        if !sums.censored.is_empty() {
+            add_sparse_to_histogram(latencies.censored_histogram_mut(measure), &sums.censored);
+        } else if timeouts > 0
             && let Some(us) = timeout_us(file, op, measure)
         {
             latencies.censored_histogram_mut(measure).record_n(us, timeouts).ok();
@@ -307,7 +311,8 @@ fn split_successes(outcomes: &mut [u64; RequestOutcome::COUNT]) {
     }
 }
 
-/// After which time an operation's requests timed out. Seconds have only the number of timeouts.
+/// After which time an operation's requests timed out. The seconds of imports, links and older
+/// files have only the number of timeouts.
 fn timeout_us(file: &RunFile, op: &str, measure: Measure) -> Option<u64> {
     if file.source.is_none() {
         return Some((file.plan.load.timeout_ms * 1e3) as u64);

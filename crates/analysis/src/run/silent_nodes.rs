@@ -95,6 +95,8 @@ fn final_silence_s(file: &RunFile, node: &NodeRecord) -> Option<u32> {
     let is_lack_of_response = |group: &&ErrorGroup| {
         *group.failing_node() == node.name
             && matches!(group.outcome, RequestOutcome::Network | RequestOutcome::Timeout)
+            // A polled step times out although its tries have responses.
+            && (group.samples.is_empty() || group.samples.iter().any(|sample| sample.status == 0))
     };
     let failed_us =
         file.errors.iter().filter(is_lack_of_response).map(|group| group.last_us).max()?;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use fwit_plan::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile};
 use fwit_run_file::histogram_codec::{self, round_to_three_decimals};
 use fwit_run_file::import_source::ReportedSummary;
@@ -213,6 +214,7 @@ pub fn build_stats_row(
         *row.latency_mut(*measure) = summarize_with_censored(
             &measured.success_latency_histogram(*measure, &is_selected),
             &measured.censored_histogram(*measure, &is_selected),
+            row.timeouts_in(*measure),
         );
     }
     row
@@ -241,6 +243,8 @@ fn summarize_operation_kind(
     summarize_with_censored(
         &measured.success_latency_histogram(Measure::Cluster, &is_selected),
         &measured.censored_histogram(Measure::Cluster, &is_selected),
+        measured.total_counts(RunPhase::Measured, &is_selected).outcomes
+            [RequestOutcome::Timeout.index()],
     )
 }
 

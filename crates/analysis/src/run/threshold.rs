@@ -5,16 +5,17 @@ use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::client_pauses::ClientPauses;
-use fwit_run_file::flows::{FlowResult, StepTimes, sum_retried_step_times};
+use fwit_run_file::flows::{FlowResult, StepTimes};
 use fwit_run_file::format::HomeRecord;
 use fwit_run_file::health::{HealthVerdict, ThresholdResult};
-use fwit_run_file::text_format::{format_integer, format_percent};
+use fwit_run_file::text_format::{format_count_with_noun, format_integer, format_percent};
 
 use super::client_groups::{MissingSpread, Requests, Spread};
 use super::flows::build_step_row;
+use super::row_figures;
 use super::view::{
-    Measure, Percentile, PercentileVisibility, RunView, StatsRow, SubscriberResults,
-    percentile_visibility,
+    LatencySummary, Measure, Percentile, PercentileVisibility, RunView, StatsRow,
+    SubscriberResults, percentile_visibility,
 };
 
 /// The numbers that thresholds are evaluated on.
@@ -38,6 +39,7 @@ pub struct ThresholdInput<'a> {
     pub pauses: ClientPauses,
     /// Whether the latencies are those of a lighter load than the planned one.
     pub has_unsent_load: bool,
+    pub has_fixed_rate: bool,
     /// Whether no further requests will come, so that even a few decide a threshold.
     pub is_final: bool,
 }
@@ -58,6 +60,7 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
             longest_observed_outage: run.file.longest_observed_outage_us.map(Micros),
             pauses: run.file.traffic.pauses,
             has_unsent_load: run.file.describe_unsent_load().is_some(),
+            has_fixed_rate: run.file.plan.load.is_open(),
             is_final: true,
         }
     }
@@ -65,8 +68,7 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
 
 pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> ThresholdResult {
     let metric = threshold.metric;
-    let of_step =
-        find_retried_step_times(threshold, input.flow_results).map(|it| build_step_row(&it));
+    let of_step = find_whole_waits(threshold, input.flow_results).map(|it| build_step_row(&it));
     let row = match &threshold.op {
         None => Some(input.total),
         Some(_) if of_step.is_some() => of_step.as_ref(),
@@ -83,10 +85,20 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         };
     };
 
-    let value = reading.value();
+    let cut_off = find_rate_with_cut_off_passes(threshold, reading.value(), &input);
+    // At a fixed rate, they would have ended as they began. A closed load begins with a wave.
+    let value = cut_off.filter(|_| input.has_fixed_rate).map_or(reading.value(), |(rate, _)| rate);
     let reservation = find_reservation(threshold, row, reading, &input);
-    let is_unknown = would_fail_if_higher(threshold, value) && reservation.is_some();
+    let is_unknown = would_fail_if_higher(threshold, value)
+        && reservation.is_some_and(|it| it != Reservation::AmongUnsuccessful);
     let schedule = find_effect_of_schedule(threshold, value, &input).filter(|_| !is_unknown);
+    let is_undecided = schedule.is_some() || cut_off.is_some() && !input.has_fixed_rate;
+    let of_cut_off = cut_off.map(|(rate, count)| {
+        let advice = if input.has_fixed_rate { "" } else { ". Run longer to decide" };
+        let passes = format_count_with_noun(count, "pass");
+        let rate = format_three_significant_digits(rate);
+        format!(", or {rate}/s with {passes} that the end cut off{advice}")
+    });
     let is_time = matches!(metric, ThresholdMetric::Latency(..) | ThresholdMetric::Outage);
     ThresholdResult {
         text: threshold.text.clone(),
@@ -94,19 +106,36 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         value: Some(if is_time { value / 1e3 } else { value }),
         value_text: reading.describe(metric, input.health)
             + &reservation.map(Reservation::describe).unwrap_or_default()
-            + schedule.as_deref().unwrap_or_default(),
-        pass: (!is_unknown && schedule.is_none()).then(|| passes(threshold, value)),
+            + of_cut_off.or(schedule).as_deref().unwrap_or_default(),
+        pass: (!is_unknown && !is_undecided).then(|| passes(threshold, value)),
         stopped: false,
     }
 }
 
-/// The latency of a step with `retry` is its time until the match, and not that of one try.
-pub fn find_retried_step_times(threshold: &Threshold, flows: &[FlowResult]) -> Option<StepTimes> {
+/// For a threshold on the latency of a step whose operation counts each try.
+fn find_whole_waits(threshold: &Threshold, flows: &[FlowResult]) -> Option<StepTimes> {
     let is_latency = matches!(
         threshold.metric,
         ThresholdMetric::Latency(Measure::Cluster | Measure::Response, _)
     );
-    sum_retried_step_times(flows, threshold.op.as_deref().filter(|_| is_latency)?)
+    let op = threshold.op.as_deref().filter(|_| is_latency)?;
+    let steps = flows.iter().flat_map(|flow| &flow.steps);
+    let polled = steps.filter(|step| step.op == op && step.counts_each_try);
+    polled.filter_map(|step| step.times.clone()).reduce(|a, b| a.sum(&b))
+}
+
+/// If a flow's rate is too low only because of the edges of the run: the rate at which its passes
+/// began, unless they failed or hung, and how many passes that adds.
+fn find_rate_with_cut_off_passes(
+    threshold: &Threshold,
+    rate: f64,
+    input: &ThresholdInput,
+) -> Option<(f64, u64)> {
+    let name = threshold.op.as_ref().filter(|_| threshold.metric == ThresholdMetric::Rate)?;
+    let flow = input.flow_results.iter().find(|flow| flow.name == *name)?;
+    let added = flow.begun_on_time.checked_sub(flow.completed_in_measured_time())?;
+    let of_begun = flow.begun_on_time as f64 / input.measured_s;
+    (!passes(threshold, rate) && passes(threshold, of_begun)).then_some((of_begun, added))
 }
 
 /// Says why the verdict might be the other one if the clients had not paused. It follows the value.
@@ -255,17 +284,10 @@ fn read_metric(threshold: &Threshold, row: &StatsRow, input: &ThresholdInput) ->
 /// The value in µs; `None` if tables would not show it either.
 fn latency_stat_us(row: &StatsRow, measure: Measure, stat: LatencyStatistic) -> Option<f64> {
     let summary = row.latency(measure);
-    let timeouts = row.outcome_count(RequestOutcome::Timeout) as f64;
     match stat {
         _ if summary.count_including_censored() == 0 => None,
         LatencyStatistic::Mean if summary.count == 0 => None,
-        // The longest cluster latency is then the timeout.
-        LatencyStatistic::Mean if summary.censored.is_some() && measure != Measure::Wait => Some(
-            summary.mean_us
-                + (row.cluster.max_us as f64 - summary.mean_us).max(0.0) * timeouts
-                    / (timeouts + summary.count as f64),
-        ),
-        LatencyStatistic::Mean => Some(summary.mean_us),
+        LatencyStatistic::Mean => Some(summary.mean_including_censored_us()),
         LatencyStatistic::Max => Some(summary.max_us as f64),
         LatencyStatistic::Percentile(p) => {
             let percentile = Percentile::from_quantile(p)?;
@@ -297,9 +319,12 @@ fn deciding_bound_us(row: &StatsRow, threshold: &Threshold) -> Option<Reading> {
 }
 
 /// Why the true value may be higher than the measured one.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Reservation {
     AmongTimeouts,
+    NoSuccess,
+    /// It does not keep a threshold from passing.
+    AmongUnsuccessful,
     MissingFailures,
     UnsentLoad,
     /// The outage passes only without fwit's own pauses.
@@ -311,6 +336,8 @@ impl Reservation {
     fn describe(self) -> String {
         match self {
             Reservation::AmongTimeouts => " or more, because these requests timed out".into(),
+            Reservation::NoSuccess => " or more, because none succeeded".into(),
+            Reservation::AmongUnsuccessful => ", counting those that failed or were cut off".into(),
             Reservation::MissingFailures => ", because the file does not count all failures".into(),
             Reservation::UnsentLoad => ", but a part of the load was never sent".into(),
             Reservation::OwnPauses => {
@@ -336,6 +363,13 @@ fn find_reservation(
         {
             Some(Reservation::UnsentLoad)
         }
+        ThresholdMetric::Latency(measure, _) if row.latency(measure).count == 0 => {
+            Some(Reservation::NoSuccess)
+        }
+        ThresholdMetric::Latency(measure, statistic) => {
+            is_lower_bound(row.latency(measure), statistic)
+                .then_some(Reservation::AmongUnsuccessful)
+        }
         ThresholdMetric::Errors => row.missing_failures.map(|_| Reservation::MissingFailures),
         ThresholdMetric::Outage if could_fail => {
             let with_pauses = input.longest_outage_with_pauses?;
@@ -346,17 +380,22 @@ fn find_reservation(
 }
 
 fn is_among_timeouts(row: &StatsRow, metric: ThresholdMetric) -> bool {
-    row.outcome_count(RequestOutcome::Timeout) > 0
-        && match metric {
-            ThresholdMetric::Latency(measure, LatencyStatistic::Percentile(p)) => {
-                Percentile::from_quantile(p)
-                    .is_some_and(|p| row.latency(measure).is_percentile_lower_bound(p))
-            }
-            ThresholdMetric::Latency(measure, LatencyStatistic::Max) => {
-                row.latency(measure).is_max_lower_bound()
-            }
-            _ => false,
+    let (measure, quantile) = match metric {
+        ThresholdMetric::Latency(measure, LatencyStatistic::Percentile(p)) => (measure, p),
+        ThresholdMetric::Latency(measure, LatencyStatistic::Max) => (measure, 1.0),
+        _ => return false,
+    };
+    row_figures::is_among_timeouts(quantile, row.successes(), row.timeouts_in(measure))
+}
+
+fn is_lower_bound(summary: &LatencySummary, statistic: LatencyStatistic) -> bool {
+    match statistic {
+        LatencyStatistic::Percentile(p) => {
+            Percentile::from_quantile(p).is_some_and(|p| summary.is_percentile_lower_bound(p))
         }
+        LatencyStatistic::Max => summary.is_max_lower_bound(),
+        LatencyStatistic::Mean => false,
+    }
 }
 
 #[cfg(test)]
@@ -389,6 +428,7 @@ mod tests {
                 ThresholdInput {
                     homes: &[],
                     has_unsent_load: false,
+                    has_fixed_rate: false,
                     is_final: false,
                     longest_outage: None,
                     longest_outage_with_pauses: None,

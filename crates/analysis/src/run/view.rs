@@ -264,6 +264,11 @@ pub struct StatsRow {
 }
 
 impl StatsRow {
+    /// The requests for which a timeout has left this latency unknown. Their wait was over.
+    pub(super) fn timeouts_in(&self, measure: Measure) -> u64 {
+        if measure == Measure::Wait { 0 } else { self.outcome_count(RequestOutcome::Timeout) }
+    }
+
     /// Requests that ended in this way.
     pub fn outcome_count(&self, outcome: RequestOutcome) -> u64 {
         self.outcomes[outcome.index()]

@@ -71,7 +71,6 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
         is_stopped,
         node: 0,
         results: Vec::new(),
-        additional_items: Vec::new(),
         node_problems: None,
         refusal: None,
         successes: Vec::new(),
@@ -106,8 +105,6 @@ struct Trial<'a, T, C> {
     successes: Vec<SuccessfulOperation>,
     /// Why no operation was sent after the setup.
     refusal: Option<String>,
-    /// The pool of each item that was created only to detect an upsert.
-    additional_items: Vec<Option<u8>>,
     /// The cells and captured values of all requests so far, because a later read may return them.
     private_texts: Arc<SecretMask>,
     /// Those without the `shown_captures`. They are masked among the fields of a response.
@@ -311,9 +308,7 @@ fn describe_writes(journal: &WriteJournal, shown: impl Fn(&str) -> u64) -> Vec<S
         Some(format!("{} of “{op}”", format_count_with_noun(count, "request")))
     });
     let extra = extra.reduce(|list, next| list + ", " + &next);
-    let mut notes = Vec::from_iter(
-        extra.map(|list| format!("Also sent, to protect existing records or to clean up: {list}.")),
-    );
+    let mut notes = Vec::from_iter(extra.map(|list| format!("Also sent, to clean up: {list}.")));
     let mut labels: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for record in &journal.records {
         labels.entry(&record.op).or_default().push(&record.label);

@@ -28,7 +28,7 @@ use crate::request::exchange::{Exchange, Hop, OperationRequest};
 use crate::run_state::SharedRunState;
 use crate::run_state::observer::RunObserver;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
-use crate::workload::pass_cursor::TryEnd;
+use crate::workload::pass_cursor::{Readiness, TryEnd};
 use crate::workload::request_values::Pass;
 use crate::workload::tracking::WriteTracker;
 use crate::workload::upsert_check::UpsertCheck;
@@ -242,6 +242,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             self.route().target(),
             due,
         );
+        pending.step = step;
+        pending.sample.earlier_tries = step.map_or(Micros::ZERO, |step| step.earlier_tries);
         if let (Some(loss), None) = (loss, read_node) {
             // Rare paths are boxed, so that their state is not copied for every request.
             pending.sample.redirect = Box::pin(self.rediscover_leader(loss)).await;
@@ -269,7 +271,6 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         } else if !request.has_fixed_server() {
             self.record_routed_read(&pending.sample);
         }
-        pending.step = step;
         let write = TimedOperation::write(op as u8, pending.sample.first_node, self.number, issued);
         let history_entry =
             WriteTracker::new(shared).record_operation_start(&chosen, &request, write);
@@ -394,6 +395,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let outcome = match exchange.outcome {
             // The refusal of a revoked client is neither a success nor an error.
             _ if exchange.is_expected_refusal => RequestOutcome::Aborted,
+            // Nothing is known of how long the job would have taken.
+            _ if exchange.readiness == Readiness::TooLate => RequestOutcome::Timeout,
             // It fails its pass.
             RequestOutcome::NotFound | RequestOutcome::Conflict if pending.step.is_some() => {
                 RequestOutcome::Rejected
@@ -401,11 +404,12 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             outcome => outcome,
         };
         pending.sample.is_expected_refusal = exchange.is_expected_refusal;
-        pending.record_outcome(
-            outcome,
-            response.map_or(TimingAvailability::Absent, |reply| reply.network_timing),
-            now,
-        );
+        let timing = response.map_or(TimingAvailability::Absent, |reply| reply.network_timing);
+        if exchange.readiness == Readiness::NotYet {
+            pending.record_poll(timing, now);
+        } else {
+            pending.record_outcome(outcome, timing, now);
+        }
         let sample = &pending.sample;
         RunObserver::new(shared).observe_request_end(
             is_at_node && request.operation.kind != OperationKind::Read,

@@ -19,6 +19,7 @@ use crate::request::exchange::{Exchange, Hop, HopObserver, OperationRequest};
 use crate::run_state::SharedRunState;
 use crate::run_state::observer::RunObserver;
 use crate::workload::labels::ResultLabels;
+use crate::workload::pass_cursor::Readiness;
 
 /// Tracks a request from the time at which it is due. If it is dropped before it has ended, because
 /// the run was stopped, it is counted as aborted, so every issued request is counted exactly once.
@@ -50,27 +51,11 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
         first_node: u16,
         due: Micros,
     ) -> Self {
-        let sample = RequestSample {
-            client,
-            op,
-            first_node,
-            is_expected_refusal: false,
-            responding_node: None,
-            redirected: false,
-            due,
-            issued: due,
-            sent: due,
-            redirect: Micros::ZERO,
-            redirect_overhead: Micros::ZERO,
-            done: due,
-            outcome: RequestOutcome::Aborted,
-            bytes: BodyByteCounts::default(),
-        };
         PendingRequest {
             shared,
             addresses,
             permit_group,
-            sample,
+            sample: RequestSample::new(client, op, first_node, due),
             step: None,
             current_node: None,
             hop_overhead: None,
@@ -160,13 +145,23 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
         }
     }
 
+    /// Records that it is a try of a polled step, and that another will follow.
+    pub fn record_poll(&mut self, network_timing: TimingAvailability, now: Micros) {
+        self.is_pending = false;
+        self.sample.outcome = RequestOutcome::Ok;
+        self.sample.done = now;
+        let mut recorder = self.shared.recording.recorder.borrow_mut();
+        recorder.record_request_departure(now);
+        recorder.record_poll(&self.sample, self.current_node, network_timing.known());
+    }
+
     /// Records that the request never got a permit.
     fn record_never_issued(&mut self) {
         self.is_pending = false;
         self.sample.done = self.shared.clock.now();
         let mut recorder = self.shared.recording.recorder.borrow_mut();
         recorder.record_request_departure(self.sample.done);
-        recorder.record_never_issued(&self.sample);
+        recorder.record_never_issued(&self.sample, self.step);
     }
 }
 
@@ -270,7 +265,7 @@ pub(super) struct CompletedRequest<'a, 'r, T, C> {
 impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
     pub fn record(&self) {
         let CompletedRequest { shared, sample, exchange, .. } = *self;
-        if shared.recording.is_measured(sample.issued) {
+        if shared.recording.is_measured(sample.issued) && exchange.readiness != Readiness::NotYet {
             shared.recording.recorder.borrow_mut().record_status(exchange.received_status());
             self.record_redirects();
             self.record_if_slow();

@@ -1,9 +1,10 @@
-//! The interface of a log that gets each request of the load.
+//! The interface of a log that gets each request of the load, and those that fwit adds to it.
 
 use std::fmt::Debug;
 
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
+use fwit_run_file::added_requests::RequestPurpose;
 use fwit_stats::error_groups::DataLine;
 
 pub trait RequestLog: Debug {
@@ -17,8 +18,7 @@ pub struct LoggedRequest<'a> {
     pub run_id: &'a str,
     /// When it was sent, on the run's clock.
     pub issued: Micros,
-    pub is_warmup: bool,
-    pub client: u32,
+    pub origin: RequestOrigin,
     pub operation: &'a str,
     /// The node of its first hop.
     pub node: &'a str,
@@ -29,6 +29,12 @@ pub struct LoggedRequest<'a> {
     pub response_time: Micros,
     pub transferred_bytes: Option<u64>,
     pub response: ResponseDetails<'a>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub enum RequestOrigin {
+    Load { client: u32, is_warmup: bool },
+    Added(RequestPurpose),
 }
 
 /// What a sample does not have.

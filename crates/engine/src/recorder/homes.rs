@@ -1,7 +1,7 @@
 //! Counts latencies by the clients' home nodes.
 
 use fwit_plan::plan::Plan;
-use fwit_quantities::sample::RequestSample;
+use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{HomeLatency, HomeRecord, MAX_HOME_SERIES_BUCKETS};
 
@@ -22,12 +22,12 @@ impl HomeTallies {
         if nodes < 2 {
             return HomeTallies::default();
         }
-        let empty = plan.cluster.protocol.operations().iter().map(|op| HomeLatency {
-            op: op.name.clone(),
-            kind: op.kind,
-            hist: Default::default(),
-            timeouts: 0,
-        });
+        let empty = plan
+            .cluster
+            .protocol
+            .operations()
+            .iter()
+            .map(|op| HomeLatency::new(op.name.clone(), op.kind));
         HomeTallies { home_of_client, latencies: vec![empty.collect(); nodes], series_cells: 0 }
     }
 
@@ -56,6 +56,19 @@ impl HomeTallies {
 }
 
 impl Recorder {
+    pub(super) fn record_lower_bound_at_home(&mut self, sample: &RequestSample, latency: Micros) {
+        let is_timeout = sample.outcome == RequestOutcome::Timeout;
+        if is_timeout {
+            self.record_home_in_second(sample, None);
+        }
+        let is_measured = self.is_in_measured_window(sample.issued);
+        match self.homes.latency_mut(sample).filter(|_| is_measured) {
+            Some(home) if is_timeout => home.timeouts = home.timeouts.saturating_add(1),
+            Some(home) => home.censored.record(latency.0),
+            None => {}
+        }
+    }
+
     /// Counts a request in the second in which it ended, unless [`MAX_HOME_SERIES_BUCKETS`] is
     /// reached. `cluster_latency` is `None` for a timeout.
     pub(super) fn record_home_in_second(

@@ -18,7 +18,9 @@ use crate::workload::pass_cursor::StepSample;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PassSample<'a> {
     pub flow: usize,
-    /// Those that have ended.
+    /// When its first request was due.
+    pub begun: Micros,
+    /// The last one may have been cut off.
     pub steps: &'a [StepSample],
     pub is_at_end: bool,
 }
@@ -47,19 +49,23 @@ impl PassSample<'_> {
 pub(crate) struct StepPlace {
     pub flow: usize,
     pub index: usize,
-    /// The deadline of a step with `retry`, which is timed as a whole and with its pass.
+    /// The deadline of a step with `retry`.
     pub retry_until: Option<Micros>,
+    /// For how long it has been polled. Zero for its first try.
+    pub earlier_tries: Micros,
 }
 
 #[derive(Clone, Debug)]
 struct Durations {
     completed: Histogram<u64>,
     timed_out: Histogram<u64>,
+    unsuccessful: Histogram<u64>,
 }
 
 impl Default for Durations {
     fn default() -> Durations {
-        Durations { completed: new_latency_histogram(), timed_out: new_latency_histogram() }
+        let [completed, timed_out, unsuccessful] = [(); 3].map(|()| new_latency_histogram());
+        Durations { completed, timed_out, unsuccessful }
     }
 }
 
@@ -68,7 +74,15 @@ impl Durations {
         match outcome {
             RequestOutcome::Ok => record_latency(&mut self.completed, duration.0),
             RequestOutcome::Timeout => record_latency(&mut self.timed_out, duration.0),
-            _ => {}
+            _ => record_latency(&mut self.unsuccessful, duration.0),
+        }
+    }
+
+    fn encode(&self) -> StepTimes {
+        StepTimes {
+            durations: EncodedHistogram::from_histogram(&self.completed),
+            timed_out: EncodedHistogram::from_histogram(&self.timed_out),
+            unsuccessful: EncodedHistogram::from_histogram(&self.unsuccessful),
         }
     }
 }
@@ -81,6 +95,35 @@ pub(super) struct FlowTally {
     steps: Vec<StepTally>,
     completed_late: u64,
     cut_off: u64,
+    /// Of the passes that began in the window: how many were completed, and for how long each of the
+    /// others had run when it was cut off.
+    begun_and_completed: u64,
+    begun_and_cut_off: BTreeMap<Micros, u64>,
+}
+
+impl FlowTally {
+    fn count_steps(&mut self, steps: &[StepSample]) {
+        for step in steps {
+            let of_step = entry_at(&mut self.steps, step.index);
+            of_step.reached += 1;
+            of_step.tries += u64::from(step.tries.unwrap_or_default());
+        }
+    }
+
+    fn count_failures(&mut self, pass: &PassSample<'_>) {
+        let mut failures = pass.failures();
+        if let Some(first) = failures.next() {
+            *self.steps[first.index].failed_by_status.entry(first.status).or_default() += 1;
+        }
+        failures.for_each(|later| self.steps[later.index].failed_later += 1);
+    }
+
+    fn begun_on_time(&self) -> u64 {
+        let completed = &self.durations.completed;
+        let on_time = self.begun_and_cut_off.range(..=Micros(completed.max()));
+        let cut_off: u64 = on_time.filter(|_| !completed.is_empty()).map(|(_, count)| count).sum();
+        self.begun_and_completed + cut_off
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -108,9 +151,6 @@ impl Recorder {
         wire: Option<&NetworkTiming>,
         timing_ticket: Option<u64>,
     ) {
-        if step.retry_until.is_some() {
-            return;
-        }
         if let Some(pending) = timing_ticket.and_then(|it| self.pending_timings.get_mut(&it)) {
             pending.step = Some(step);
         } else if self.is_in_measured_window(sample.issued) {
@@ -122,46 +162,69 @@ impl Recorder {
     }
 
     pub(crate) fn record_pass(&mut self, pass: &PassSample<'_>, now: Micros) {
-        let outcome = pass.outcome();
-        if outcome != RequestOutcome::Aborted && self.cells < MAX_SERIES_BUCKETS {
-            self.record_pass_in_second(pass, now);
-        }
+        let (outcome, duration) = (pass.outcome(), pass.duration());
+        self.record_pass_in_second(pass, now);
         if !self.is_in_measured_window(now) {
             return;
         }
         let is_late = self.is_after_measured_window(now);
+        let has_begun_in_window = self.is_in_measured_window(pass.begun);
         let tally = entry_at(&mut self.flows, pass.flow);
-        tally.durations.record(outcome, pass.duration());
-        tally.completed_late += u64::from(outcome == RequestOutcome::Ok && is_late);
-        tally.cut_off += u64::from(outcome == RequestOutcome::Aborted);
-        for step in pass.steps {
-            let of_step = entry_at(&mut tally.steps, step.index);
-            of_step.reached += 1;
-            if let Some(tries) = step.tries {
-                of_step.tries += u64::from(tries);
-                of_step.durations.record(step.outcome, step.time);
-            }
+        tally.durations.record(outcome, duration);
+        if outcome == RequestOutcome::Ok {
+            tally.completed_late += u64::from(is_late);
+            tally.begun_and_completed += u64::from(has_begun_in_window);
+        } else if outcome == RequestOutcome::Aborted {
+            tally.cut_off += 1;
+            *tally.begun_and_cut_off.entry(duration).or_default() += u64::from(has_begun_in_window);
         }
-        let mut failures = pass.failures();
-        if let Some(first) = failures.next() {
-            *tally.steps[first.index].failed_by_status.entry(first.status).or_default() += 1;
+        tally.count_steps(pass.steps);
+        tally.count_failures(pass);
+    }
+
+    /// A pass that was recorded as `cut_off` has gone on after the load. If it has failed there, it
+    /// counts as failed. Its time stays that of the load.
+    pub(crate) fn record_finished_pass(&mut self, cut_off: &PassSample<'_>, steps: &[StepSample]) {
+        let finished = PassSample { steps, ..*cut_off };
+        let is_recorded = cut_off.outcome() == RequestOutcome::Aborted;
+        let Some(failure) = finished.failures().next().filter(|_| is_recorded) else { return };
+        if let Some(second) = self.second_tally_mut(self.measured_to - Micros(1)) {
+            let stats = entry_at(&mut second.flows, cut_off.flow);
+            *stats.failed_by_step.entry(failure.index as u16).or_default() += 1;
         }
-        failures.for_each(|later| tally.steps[later.index].failed_later += 1);
+        let has_begun_in_window = self.is_in_measured_window(cut_off.begun);
+        let tally = entry_at(&mut self.flows, cut_off.flow);
+        tally.cut_off = tally.cut_off.saturating_sub(1);
+        let begun = tally.begun_and_cut_off.entry(cut_off.duration()).or_default();
+        *begun = begun.saturating_sub(has_begun_in_window.into());
+        tally.count_steps(steps.get(cut_off.steps.len()..).unwrap_or_default());
+        tally.count_failures(&finished);
     }
 
     fn record_pass_in_second(&mut self, pass: &PassSample<'_>, now: Micros) {
-        let Some(second) = self.second_tally_mut(now) else { return };
+        let (outcome, us) = (pass.outcome(), pass.duration().0);
+        // A time range that includes the end of the load has the passes that it has cut off.
+        let is_cut_off = outcome == RequestOutcome::Aborted;
+        let at = if is_cut_off { now.min(self.measured_to - Micros(1)) } else { now };
+        let has_capacity = self.cells < MAX_SERIES_BUCKETS;
+        let Some(second) = self.second_tally_mut(at).filter(|_| has_capacity) else { return };
         let stats = entry_at(&mut second.flows, pass.flow);
         let before = stats.cell_count();
-        match pass.failures().next() {
-            None => stats.durations.record(pass.duration().0),
-            Some(step) => *stats.failed_by_step.entry(step.index as u16).or_default() += 1,
+        match outcome {
+            RequestOutcome::Ok => stats.durations.record(us),
+            RequestOutcome::Timeout => stats.timed_out.record(us),
+            _ => stats.unsuccessful.record(us),
         }
-        if pass.outcome() == RequestOutcome::Timeout {
-            stats.timed_out.record(pass.duration().0);
+        if let Some(step) = pass.failures().next() {
+            *stats.failed_by_step.entry(step.index as u16).or_default() += 1;
         }
         let added = stats.cell_count() - before;
         self.cells += added;
+    }
+
+    /// Zero if there is none.
+    pub(crate) fn longest_completed_pass(&self, flow: usize) -> Micros {
+        Micros(self.flows.get(flow).map_or(0, |tally| tally.durations.completed.max()))
     }
 
     /// The result so far of the flow with this index. `needs_own_times` gets the name of a step's operation.
@@ -177,10 +240,7 @@ impl Recorder {
             let StepTally { reached, tries, failed_by_status, failed_later, durations } =
                 tally.steps.get(index).unwrap_or(&no_requests);
             let op = self.measurements.operations.get(step.op).cloned().unwrap_or_default();
-            let times = (step.retry.is_some() || needs_own_times(&op)).then(|| StepTimes {
-                durations: EncodedHistogram::from_histogram(&durations.completed),
-                timed_out: EncodedHistogram::from_histogram(&durations.timed_out),
-            });
+            let times = needs_own_times(&op).then(|| durations.encode());
             FlowStepResult {
                 op,
                 failed: failed_by_status.values().sum(),
@@ -188,18 +248,21 @@ impl Recorder {
                 failed_later: *failed_later,
                 reached: Some(*reached),
                 tries: step.retry.map(|_| *tries),
+                counts_each_try: false,
                 times,
             }
         });
-        let Durations { completed, timed_out } = &tally.durations;
+        let StepTimes { durations, timed_out, unsuccessful } = tally.durations.encode();
         FlowResult {
             name: flow.name.clone(),
             steps: steps.collect(),
-            completed: completed.len(),
+            completed: durations.count(),
             completed_late: tally.completed_late,
             cut_off: tally.cut_off,
-            durations: EncodedHistogram::from_histogram(completed),
-            timed_out: EncodedHistogram::from_histogram(timed_out),
+            begun_on_time: tally.begun_on_time(),
+            durations,
+            timed_out,
+            unsuccessful,
         }
     }
 }

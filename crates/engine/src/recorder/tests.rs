@@ -19,6 +19,7 @@ fn request_sample(op: u8, outcome: RequestOutcome, issued: u64, latency_us: u64)
         sent: Micros(issued),
         redirect: Micros::ZERO,
         redirect_overhead: Micros::ZERO,
+        earlier_tries: Micros::ZERO,
         done: Micros(issued + latency_us),
         outcome,
         bytes: BodyByteCounts { sent: 10, received: Some(20), transferred: None },

@@ -172,6 +172,21 @@ impl CreatedKeys {
         all
     }
 
+    /// The number of keys for each delete, with the first of the operations that have written them.
+    pub(crate) fn key_counts(&self) -> impl Iterator<Item = (usize, u64)> {
+        self.keys
+            .values()
+            .filter_map(|keys| Some((keys.values().map(|key| key.op).min()?, keys.len() as u64)))
+    }
+
+    /// Forgets the writes of some operations, and returns the number of each kind.
+    pub(crate) fn take_undeletable_writes(
+        &mut self,
+        is_taken: impl Fn(usize) -> bool,
+    ) -> Vec<(UndeletableWrite, u64)> {
+        self.other_writes.extract_if(.., |write, _| is_taken(write.op)).collect()
+    }
+
     /// The number of writes of each kind.
     pub(crate) fn undeletable_writes(&self) -> &BTreeMap<UndeletableWrite, u64> {
         &self.other_writes

@@ -84,7 +84,8 @@ pub(crate) const MIN_REFUSALS: u32 = 3;
 /// The items that a run has created, with the evidence that they are new.
 ///
 /// A create request may be an upsert, which returns an existing record. So its IDs count as new
-/// only after a second request has shown that the server does not return the same ID again.
+/// only with status 201, or after a second request has shown that the server does not return the
+/// same ID again.
 #[derive(Debug, Default)]
 pub(crate) struct Ledger {
     /// Those that exist, if the plan changes such items.
@@ -174,15 +175,18 @@ impl Ledger {
         let relies_on_status = has_status_201
             && evidence.has_distinct_ids
             && evidence.failed_repetitions >= MIN_REFUSALS;
+        // Some upserts always respond with 201, and a data file may name any number of real records.
+        let is_created = has_status_201 && filled_columns == 0;
         let has_untested_column = filled_columns & !evidence.tested_columns != 0;
         if item.is_duplicate || may_have_existed {
             Err(Refusal::NotProvenNew)
         } else if evidence.always_creates
+            || is_created
             || evidence.is_tested && !has_untested_column
             || relies_on_status
         {
             Ok(())
-        } else if evidence.failed_repetitions < MAX_FAILED_REPETITIONS {
+        } else if evidence.can_grow && evidence.failed_repetitions < MAX_FAILED_REPETITIONS {
             Err(Refusal::Undecided)
         } else {
             Err(Refusal::NotProvenNew)
@@ -209,9 +213,16 @@ impl Ledger {
         true
     }
 
-    /// Forgets the items, but keeps the evidence, by which the cleanup decides about them.
-    pub fn take_items(&mut self) -> impl Iterator<Item = CreatedItem> + use<> {
-        std::mem::take(&mut self.items).into_values()
+    /// Forgets the items of some operations, but keeps the evidence, by which the cleanup decides
+    /// about them.
+    pub fn take_items(&mut self, is_taken: impl Fn(usize) -> bool) -> Vec<CreatedItem> {
+        self.items.extract_if(|_, known| is_taken(known.op)).map(|(_, known)| known).collect()
+    }
+
+    /// The items that no delete of their own can have removed, and whether each is proven new.
+    pub fn existing_items(&self) -> impl Iterator<Item = (&CreatedItem, bool)> {
+        let existing = self.items.values().filter(|known| !known.may_be_deleted());
+        existing.map(|known| (known, self.prove_new(&known.item.borrow()).is_ok()))
     }
 
     /// Sets the number of identities that create items.
@@ -279,6 +290,7 @@ impl Ledger {
         let needs_repetition = self.needs_repetition(create.operation);
         let evidence = self.evidence.entry(op).or_default();
         evidence.always_creates = create.operation.create.always_creates;
+        evidence.can_grow = create.may_be_repeated || !needs_repetition;
         let is_equivalent = is_valid_repetition || evidence.successes > 0 && !needs_repetition;
         // An upsert may refuse a write that changes nothing, so a refusal alone proves no creation.
         let is_proving_refusal = create.is_refusal && evidence.has_status_201;
@@ -353,6 +365,8 @@ fn decide_teardown(step: &TeardownStep, setups: Setups<'_>) -> Result<(), Refusa
 #[derive(Debug, Default)]
 struct CreateEvidence {
     always_creates: bool,
+    /// Whether an equivalent second request can be sent.
+    can_grow: bool,
     first_id: String,
     successes: u64,
     has_distinct_ids: bool,
@@ -399,4 +413,5 @@ pub(crate) struct CompletedCreate<'a> {
     pub filled_columns: ColumnSet,
     pub status: u16,
     pub is_refusal: bool,
+    pub may_be_repeated: bool,
 }

@@ -278,6 +278,8 @@ pub(crate) struct OperationRequest<'a> {
     pub needs_text: bool,
     /// The item whose create it repeats, to detect an upsert.
     pub repeats: Option<SharedPoolItem>,
+    /// Whether it is a second create, or the delete of that one's record.
+    pub is_for_upsert_check: bool,
     /// Until then, a response that misses `expect` is no error.
     pub retry_until: Option<Micros>,
     /// Only if its path begins with a captured URL.
@@ -313,6 +315,7 @@ impl<'a> OperationRequest<'a> {
             values,
             needs_text: false,
             repeats: None,
+            is_for_upsert_check: false,
             retry_until: None,
             url_target,
         }

@@ -8,6 +8,7 @@ use fwit_plan::protocol::{CapturedValues, HttpStatusSet, LoginStage, Operation, 
 use fwit_plan::secret::{ForeignText, Redactor};
 use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::{NetworkTiming, RequestOutcome, RequestSample};
+use fwit_quantities::units::Micros;
 
 use super::error_message::{failing_rule_message, failure_message, protocol_mismatch_message};
 use super::exchange::{Exchange, Hop, HopObserver, MAX_REDIRECTS, MovedRequest, OperationRequest};
@@ -18,7 +19,7 @@ use super::write_effect::may_have_taken_effect;
 use crate::environment::{Clock, RedirectMode, ResponseProgress, Transport, TransportRequest};
 use crate::identity::cookies::append_cookies;
 use crate::identity::state::CredentialReaction;
-use crate::load::request_log::{LoggedRequest, ResponseDetails};
+use crate::load::request_log::{LoggedRequest, RequestOrigin, ResponseDetails};
 use crate::run_state::SharedRunState;
 use crate::workload::pass_cursor::Readiness;
 
@@ -461,14 +462,18 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         response: ResponseDetails<'_>,
     ) {
         let Some(log) = self.transport.request_log() else { return };
+        // The log has a row for each try.
+        let sample = &RequestSample { earlier_tries: Micros::ZERO, ..*sample };
         let topology = self.routing.topology.borrow();
         let name_of =
             |node: u16| topology.nodes.get(usize::from(node)).map(|node| node.name.as_str());
         log.record(&LoggedRequest {
             run_id: &self.run_id,
             issued: sample.issued,
-            is_warmup: sample.issued < self.recording.windows.get().measured_from,
-            client: self.session.inputs.client_in_whole_run(sample.client),
+            origin: RequestOrigin::Load {
+                client: self.session.inputs.client_in_whole_run(sample.client),
+                is_warmup: sample.issued < self.recording.windows.get().measured_from,
+            },
             operation: &self.protocol.operations()[usize::from(sample.op)].name,
             node: name_of(sample.first_node).unwrap_or_default(),
             responding_node: sample.responding_node.and_then(name_of),

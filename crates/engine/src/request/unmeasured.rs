@@ -5,6 +5,7 @@ use fwit_plan::protocol::{Operation, OperationArgs};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
+use super::added::AddedRequest;
 use super::exchange::{Exchange, Hop, HopObserver, OperationRequest};
 use super::write_effect::may_have_taken_effect;
 use crate::cluster::leader_search::LeaderSearch;
@@ -19,7 +20,7 @@ use crate::workload::request_values::RequestValues;
 const MAX_ATTEMPTS: u32 = 4;
 /// The pause before the second attempt. It doubles after each further one.
 const FIRST_RETRY_PAUSE: Micros = Micros(250_000);
-/// Bounds for the requests in flight during preloading and cleanup.
+/// Bounds for the requests in flight during preloading and verification. A cleanup may have more.
 const MIN_CONCURRENCY: u32 = 4;
 const MAX_CONCURRENCY: u32 = 64;
 
@@ -131,8 +132,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             identity: request.identity,
             waits_for_token: !is_of_renewal,
         };
-        let attempt =
-            async { self.exchange(request, hops.begin_next_hop(node).await?, &mut hops).await };
+        let attempt = async {
+            let hop = hops.begin_next_hop(node).await?;
+            let added = AddedRequest::begin(self, request, node);
+            let exchange = self.exchange(request, hop, &mut hops).await?;
+            added.end(&exchange);
+            Some(exchange)
+        };
         Box::pin(attempt).await.unwrap_or_else(|| Exchange {
             outcome: RequestOutcome::Network,
             response: Err(TransportError::Network("the node has no address".into())),

@@ -8,9 +8,11 @@ use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, Operation, OperationArgs
 use fwit_plan::secret::ForeignText;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
+use fwit_run_file::added_requests::RequestPurpose;
 use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
 
+use super::remains::Remains;
 use super::session::UnmeasuredTask;
 use super::steps::StepSender;
 use super::tracking::{WriteTracker, update_item};
@@ -79,12 +81,16 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         }
     }
 
-    /// Cleans up after the periods of an experiment. `None` if the plan has nothing to clean up.
+    /// Cleans up after the periods of an experiment. `None` if nothing was to clean up, and nothing
+    /// remains.
     pub async fn clean_up_session(&self) -> Option<CleanupResult> {
-        if !self.run.plan.has_cleanup_or_teardown() || !self.run.session.setup.has_begun() {
-            return None;
-        }
-        self.renewal.while_logged_in(self.clean_up(), || ()).await
+        let is_needed =
+            self.run.plan.has_cleanup_or_teardown() && self.run.session.setup.has_begun();
+        let result = match is_needed {
+            true => self.renewal.while_logged_in(self.clean_up(), || ()).await,
+            false => None,
+        };
+        Remains::new(self.run).add_left_behind(result)
     }
 
     /// The deletes and the teardown. `None` if the plan has neither.
@@ -92,6 +98,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         if !self.run.plan.has_cleanup_or_teardown() {
             return None;
         }
+        self.run.workload.purpose_after_load.set(Some(RequestPurpose::Cleanup));
         let mut result = self.delete_created_keys().await;
         Box::pin(self.clients.tear_down_clients(&mut result)).await;
         let steps = self.run.protocol.teardown_requests();
@@ -170,10 +177,12 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
 
     /// Adds everything else that the run has written to the result.
     fn take_deletable_keys(&self, result: &mut CleanupResult) -> Vec<(KeyToDelete, Authorization)> {
-        let mut written = self.run.session.created.take();
+        let is_covered =
+            |op: usize| self.run.plan.cleans_up_after(&self.run.protocol.operations()[op]);
+        let mut written = self.run.session.created.borrow_mut();
         let mut keys = written.take_keys();
-        let items = self.run.session.ledger.borrow_mut().take_items();
-        keys.extend(items.filter_map(|item| self.key_of_item(item)));
+        let items = self.run.session.ledger.borrow_mut().take_items(is_covered);
+        keys.extend(items.into_iter().filter_map(|item| self.key_of_item(item)));
         keys.sort_unstable_by(|a, b| (a.delete, &a.key).cmp(&(b.delete, &b.key)));
 
         let is_revoked = |key: &mut KeyToDelete| {
@@ -190,7 +199,8 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
             }
         }
 
-        for (&UndeletableWrite { op, reason }, &count) in written.undeletable_writes() {
+        for (UndeletableWrite { op, reason }, count) in written.take_undeletable_writes(is_covered)
+        {
             let op = self.run.protocol.operations()[op].name.clone();
             result.add_remaining(RemainingData { op, reason, count, examples: Vec::new() });
         }
@@ -200,10 +210,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
     /// `None` if the cleanup does not delete it.
     fn key_of_item(&self, item: CreatedItem) -> Option<KeyToDelete> {
         let CreatedItem { item, op, node, deletion } = item;
-        let create = &self.run.protocol.operations()[op];
-        let (CleanupRule::DeleteWith(delete), true) =
-            (create.cleanup, self.run.plan.cleans_up_after(create))
-        else {
+        let CleanupRule::DeleteWith(delete) = self.run.protocol.operations()[op].cleanup else {
             return None;
         };
         let key = item.borrow().key.unmasked().to_owned();
@@ -251,7 +258,9 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         let visible_at = self.run.clock.now() + VISIBILITY_DELAY;
         let deletes = stream::iter(keys.iter().enumerate())
             .map(|(index, key)| async move { (index, self.delete_key(key, visible_at).await) });
-        let mut deletes = pin!(deletes.buffer_unordered(self.run.unmeasured_concurrency()));
+        let concurrency =
+            self.run.unmeasured_concurrency().max(self.run.session.load_concurrency.get());
+        let mut deletes = pin!(deletes.buffer_unordered(concurrency));
         let mut last_success = self.run.clock.now();
         while let Some((index, response)) = deletes.next().await {
             let (key, _) = &keys[index];

@@ -27,6 +27,8 @@ pub(crate) struct StepRequest<'a> {
     pub reserved: &'a ReservedOperation,
     /// The deadline of a step with `retry`.
     pub retry_until: Option<Micros>,
+    /// When the first try was due, unless this is the first.
+    pub polled_since: Option<Micros>,
 }
 
 /// What differs between the passes of the load, those that are finished after it, and a trial's.
@@ -82,10 +84,9 @@ impl<T: Transport, C: Clock> PassRunner<'_, T, C> {
                 }
             };
             let retry_until = cursor.begin_try(step, shared.clock.now());
-            let Some(end) = sender.send(StepRequest { pass, index, reserved, retry_until }).await
-            else {
-                return cursor.cancel_try();
-            };
+            let polled_since = cursor.polled_since();
+            let request = StepRequest { pass, index, reserved, retry_until, polled_since };
+            let Some(end) = sender.send(request).await else { return cursor.cancel_try() };
             let Some(sample) = cursor.end_try(step, end) else { continue };
             sender.record_step(sample);
             if sample.outcome == RequestOutcome::Ok {

@@ -1,6 +1,8 @@
 //! Decides what a pass does next: send a step, repeat it, skip it or end. It has no transport or
 //! clock, and the load, its end and the trial all use it.
 
+use std::ops::Range;
+
 use fwit_plan::protocol::{FlowStep, ThinkTime};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
@@ -54,7 +56,7 @@ pub(crate) enum Readiness {
     TooLate,
 }
 
-/// A step that has ended.
+/// A step that has ended, or was cut off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StepSample {
     pub index: usize,
@@ -85,6 +87,8 @@ pub(crate) struct PassCursor {
     /// The start of the request in flight.
     in_flight_since: Option<Micros>,
     ended: Vec<StepSample>,
+    /// When the last of them ended.
+    ended_at: Micros,
     /// The steps that have failed or were skipped.
     unsuccessful: Vec<usize>,
     is_stopped: bool,
@@ -119,6 +123,11 @@ impl PassCursor {
         self.tries.map_or_else(of_first_try, |tries| tries.deadline)
     }
 
+    /// When the first try of the current step was due, once another one has to follow.
+    pub fn polled_since(&self) -> Option<Micros> {
+        self.tries.map(|tries| tries.first_due)
+    }
+
     /// Records that no node has executed the request, so that it may be sent later.
     pub fn cancel_try(&mut self) {
         self.in_flight_since = None;
@@ -150,6 +159,7 @@ impl PassCursor {
             self.is_stopped = !step.continues_on_failure || !sample.is_failure();
         }
         self.ended.push(sample);
+        self.ended_at = end.done;
         self.index += 1;
         Some(sample)
     }
@@ -159,9 +169,40 @@ impl PassCursor {
         self.is_stopped = true;
     }
 
-    /// Whether it has begun, and the rest can be sent later. A step in flight is never sent again.
-    pub fn can_continue(&self, steps: &[FlowStep]) -> bool {
-        (1..steps.len()).contains(&self.index) && !self.is_stopped && self.in_flight_since.is_none()
+    /// The steps up to the last write, if the pass has written and still has a write to send. A step
+    /// in flight is never sent again.
+    pub fn steps_to_finish(
+        &self,
+        steps: &[FlowStep],
+        is_write: impl Fn(&FlowStep) -> bool,
+    ) -> Option<Range<usize>> {
+        let has_written = self.ended.iter().any(|ended| is_write(&steps[ended.index]));
+        let last = steps.iter().rposition(is_write).filter(|last| *last >= self.index)?;
+        let can_continue = !self.is_stopped && self.in_flight_since.is_none();
+        (has_written && can_continue).then_some(self.index..last + 1)
+    }
+
+    /// When the think time began in which the pass is. `None` while it polls.
+    pub fn thinking_since(&self) -> Option<Micros> {
+        self.tries.is_none().then_some(self.ended_at)
+    }
+
+    /// The ended steps, and as aborted the one that has begun, with its time until `now`.
+    pub fn into_samples(self, steps: &[FlowStep], now: Micros) -> Vec<StepSample> {
+        let begun = self.polled_since().or(self.in_flight_since).map(|since| {
+            let tries =
+                self.tries.map_or(0, |it| it.count) + u32::from(self.in_flight_since.is_some());
+            StepSample {
+                index: self.index,
+                outcome: RequestOutcome::Aborted,
+                status: 0,
+                time: now.since(since),
+                tries: steps[self.index].retry.map(|_| tries),
+            }
+        });
+        let mut samples = self.ended;
+        samples.extend(begun);
+        samples
     }
 
     /// Whether it has reached the end of the flow, perhaps past failed steps.
@@ -212,7 +253,7 @@ mod tests {
                     }
                     log.push(format!("{index} at {}", now.as_millis()));
                     cursor.begin_try(&steps[index], now);
-                    assert!(!cursor.can_continue(steps));
+                    assert_eq!(cursor.steps_to_finish(steps, |_| true), None);
                     let (&(outcome, readiness), due) = (responses.next().unwrap(), now);
                     now += Micros(10_000);
                     let end = TryEnd { outcome, readiness, status: 200, node: 0, due, done: now };

@@ -58,6 +58,8 @@ pub struct WorkloadSession {
     pub(crate) preloaded: PreloadedKeys,
     pub(crate) created: RefCell<CreatedKeys>,
     pub(crate) ledger: RefCell<Ledger>,
+    /// The mean number of requests in flight, in the load that had most.
+    pub(crate) load_concurrency: Cell<usize>,
     /// The sessions of an experiment share them, because they may be on one server.
     pub(crate) deleted: Rc<RefCell<DeletedRecords>>,
     pub(crate) withheld: WithheldCounts,
@@ -110,6 +112,7 @@ impl WorkloadSession {
             preloaded: PreloadedKeys::default(),
             created: RefCell::default(),
             ledger: RefCell::default(),
+            load_concurrency: Cell::default(),
             deleted,
             withheld: WithheldCounts::default(),
             keeps_evidence: Cell::default(),
@@ -237,6 +240,11 @@ impl WorkloadSession {
     /// Records all writes from now on.
     pub(crate) fn start_journal(&self) {
         self.journal.replace(Some(WriteJournal::default()));
+    }
+
+    /// Only a trial has a journal.
+    pub(super) fn is_trial(&self) -> bool {
+        self.journal.borrow().is_some()
     }
 
     /// `None` unless writes are being recorded.

@@ -35,6 +35,11 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         WriteTracker { run }
     }
 
+    /// A trial sends each request once.
+    pub fn may_repeat_create(&self, operation: &Operation) -> bool {
+        !self.run.session.is_trial() && self.run.plan.may_repeat_create(operation)
+    }
+
     /// Call it before the request is sent, because its response may never arrive.
     pub fn record_operation_start(
         &self,
@@ -94,8 +99,40 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             if exchange.proven_outcome() == RequestOutcome::Ok {
                 created.record_deleted(self.run.protocol.operations(), chosen.op, &chosen.key);
             }
+        } else if let Some(reason) = self.find_reason_to_remain(operation, exchange) {
+            self.run.session.created.borrow_mut().count_write(chosen.op, reason);
         }
         items
+    }
+
+    /// For a write that no cleanup covers: why it is known to leave something, unless the ledger has
+    /// its records.
+    fn find_reason_to_remain(
+        &self,
+        write: &Operation,
+        exchange: &Exchange,
+    ) -> Option<RemainingReason> {
+        if write.cleanup == CleanupRule::CreatesNothing
+            || exchange.proven_outcome() != RequestOutcome::Ok
+        {
+            return None;
+        }
+        if write.has_generated_key {
+            return Some(RemainingReason::NotCleanedUp);
+        }
+        // A record that refers to a captured ID may be deleted with that one.
+        let may_go_with_parent = || {
+            !write.pass_names.is_empty()
+                && self.run.protocol.operations().iter().any(Operation::is_delete)
+        };
+        (exchange.status() == 201 && !self.remembers_items_of(write) && !may_go_with_parent())
+            .then_some(RemainingReason::CreatedWithoutDelete)
+    }
+
+    /// Whether the ledger has the records of a create, because a request may change or delete them.
+    fn remembers_items_of(&self, create: &Operation) -> bool {
+        let has_delete = matches!(create.cleanup, CleanupRule::DeleteWith(_));
+        create.fills_pool && (has_delete || self.run.plan.changes_items_of(create))
     }
 
     /// Records the result of an operation with a named pool, and returns the new items.
@@ -142,7 +179,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
                     .borrow_mut()
                     .count_write(chosen.op, RemainingReason::NotProvenNew);
             }
-            for item in own.iter().filter(|_| self.run.plan.changes_items_of(operation)) {
+            for item in own.iter().filter(|_| self.remembers_items_of(operation)) {
                 if !created.try_insert(chosen.op, exchange.node, item)
                     && self.run.plan.cleans_up_after(operation)
                 {
@@ -163,6 +200,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
                     .unwrap_or_default(),
                 status: exchange.status(),
                 is_refusal: exchange.is_refusal(),
+                may_be_repeated: self.may_repeat_create(operation),
             };
             created.record_create(chosen.op, &create, &own);
         }

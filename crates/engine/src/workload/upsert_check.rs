@@ -53,7 +53,7 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
         created.needs_repetition(operation)
             && created.is_undecided(&item.borrow())
             && !created.is_repeating(op)
-            && self.run.plan.changes_items_of(operation)
+            && self.tracker.may_repeat_create(operation)
     }
 
     /// Sends the create of an item again, with the same rows and numbers. Returns the new items.
@@ -66,6 +66,7 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
     ) -> Vec<SharedPoolItem> {
         let _guard = RepetitionGuard::begin(&self.run.session.ledger, chosen.op);
         request.repeats = Some(item.clone());
+        request.is_for_upsert_check = true;
         for _ in 0..MIN_REFUSALS {
             self.renew_unique_values(&mut chosen.key, &mut request);
             let (exchange, items) = self
@@ -97,25 +98,6 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
         *key = renew(key);
     }
 
-    /// Sends another create of an operation, and its repetition if that is needed. Returns the new
-    /// items.
-    pub async fn send_additional_create(&self, op: usize, node: u16) -> Vec<SharedPoolItem> {
-        let mut chosen = self.run.generate_unmeasured(op);
-        let request = self.run.build_unmeasured(
-            &self.run.protocol.operations()[op],
-            &chosen.as_operation_args(),
-            None,
-        );
-        let (_, mut items) = self
-            .tracker
-            .send_unmeasured_operation(&chosen, &request, node, RetryPolicy::AtMostOnce)
-            .await;
-        if let Some(first) = items.first().filter(|first| self.must_repeat_create(op, first)) {
-            items.extend(self.repeat_create(&mut chosen, request, first, node).await);
-        }
-        items
-    }
-
     /// Deletes an item that was created only to detect an upsert, if it has proven to be new.
     pub async fn delete_additional_item(&self, op: usize, item: SharedPoolItem, node: u16) {
         let authorization =
@@ -128,25 +110,30 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
         chosen.key = item.borrow().key.unmasked().into();
         chosen.tracked_key.clone_from(&item.borrow().tracked_key);
         chosen.version.clone_from(&item.borrow().version);
-        let request = self.run.build_unmeasured(
-            &self.run.protocol.operations()[op],
-            &chosen.as_operation_args(),
-            Some(item),
-        );
-        self.tracker
-            .send_unmeasured_operation(&chosen, &request, node, RetryPolicy::AtMostOnce)
-            .await;
+        self.send(&chosen, Some(item), node).await;
     }
 
-    /// Gets the missing evidence for the cleanup, for example if the load has sent only one create.
+    /// Gets the missing evidence for the cleanup if the load has sent only one create. Where only a
+    /// repetition is evidence, the load has already sent that.
     pub async fn decide_about_created_items(&self) {
-        for _ in 0..MIN_REFUSALS {
-            let undecided = self.run.session.ledger.borrow().undecided_operations();
-            for op in undecided {
-                self.send_additional_create(op, self.leader_search.find_node_for_writes().await)
-                    .await;
+        let undecided = self.run.session.ledger.borrow().undecided_operations();
+        for op in undecided {
+            let operation = &self.run.protocol.operations()[op];
+            let needs_repetition = self.run.session.ledger.borrow().needs_repetition(operation);
+            if !needs_repetition && self.tracker.may_repeat_create(operation) {
+                let node = self.leader_search.find_node_for_writes().await;
+                self.send(&self.run.generate_unmeasured(op), None, node).await;
             }
         }
+    }
+
+    async fn send(&self, chosen: &GeneratedRequest, item: Option<SharedPoolItem>, node: u16) {
+        let operation = &self.run.protocol.operations()[chosen.op];
+        let mut request = self.run.build_unmeasured(operation, &chosen.as_operation_args(), item);
+        request.is_for_upsert_check = true;
+        self.tracker
+            .send_unmeasured_operation(chosen, &request, node, RetryPolicy::AtMostOnce)
+            .await;
     }
 }
 

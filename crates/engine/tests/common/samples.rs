@@ -48,6 +48,7 @@ pub fn record_random_requests(recorder: &mut Recorder, rng: &mut RandomStream, s
             sent: issued,
             redirect: Micros::ZERO,
             redirect_overhead: Micros::ZERO,
+            earlier_tries: Micros::ZERO,
             done: issued + service,
             outcome: RequestOutcome::Ok,
             bytes: BodyByteCounts { sent: 18, received: Some(120), transferred: None },

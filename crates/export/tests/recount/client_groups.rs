@@ -8,7 +8,7 @@ use fwit_analysis::run::client_groups::{Requests, Spread};
 use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{OperationKind, RunFile, RunView};
-use fwit_engine::load::request_log::{LoggedRequest, RequestLog};
+use fwit_engine::load::request_log::{LoggedRequest, RequestLog, RequestOrigin};
 use fwit_plan::plan::serialization::parse_plan;
 use fwit_stats::random::RandomStream;
 use fwit_test_support::simulated::simulate_with_log;
@@ -26,9 +26,11 @@ struct Log(RefCell<Vec<(usize, String, u64)>>);
 
 impl RequestLog for Log {
     fn record(&self, request: &LoggedRequest<'_>) {
-        if !request.is_warmup && request.outcome.is_success() {
+        if let RequestOrigin::Load { client, is_warmup: false } = request.origin
+            && request.outcome.is_success()
+        {
             self.0.borrow_mut().push((
-                request.client as usize,
+                client as usize,
                 request.operation.into(),
                 request.latency.0,
             ));

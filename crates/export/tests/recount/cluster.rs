@@ -13,7 +13,7 @@ use fwit_analysis::run::view::{Measure, Percentile, RunFile, RunView};
 use fwit_chart::cluster::{ClusterChart, NodeReads, NodeRole};
 use fwit_engine::environment::Clock as _;
 use fwit_engine::live_run::StopHandle;
-use fwit_engine::load::request_log::{LoggedRequest, RequestLog};
+use fwit_engine::load::request_log::{LoggedRequest, RequestLog, RequestOrigin};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_export::render_html_report;
@@ -44,8 +44,9 @@ struct Log(RefCell<Vec<Request>>);
 impl RequestLog for Log {
     fn record(&self, request: &LoggedRequest<'_>) {
         let served_by = request.responding_node.filter(|_| request.outcome.is_success());
-        self.0.borrow_mut().extend((!request.is_warmup).then(|| Request {
-            client: request.client,
+        let RequestOrigin::Load { client, is_warmup } = request.origin else { return };
+        self.0.borrow_mut().extend((!is_warmup).then(|| Request {
+            client,
             is_read: request.operation == "get",
             first_node: request.node.into(),
             served_by: served_by.map(Into::into),

@@ -64,6 +64,7 @@ pub fn record(log: &Log) -> RunFile {
             sent: issued + redirect,
             redirect,
             redirect_overhead: Micros::ZERO,
+            earlier_tries: Micros::ZERO,
             done: us(at_ms),
             outcome,
             bytes: Default::default(),

@@ -137,7 +137,7 @@ fn check_table(table: &DocumentTable, log: &Log, filter: &Filter) {
         let latencies = expected
             .requests
             .iter()
-            .filter(|request| request.is_success())
+            .filter(|request| request.status != 503)
             .map(|request| 1e3 * request.latency_ms as f64);
         for (header, cell) in table.headers.iter().zip(row) {
             let (value, precision) = match header.text.as_str() {
@@ -147,7 +147,8 @@ fn check_table(table: &DocumentTable, log: &Log, filter: &Filter) {
                 "not found" => (Some(expected.with_status(&[404])), 0.0),
                 "conflict" => (Some(expected.with_status(&[409])), 0.0),
                 "mean" => (
-                    latencies.clone().reduce(|a, b| a + b).map(|sum| sum / expected.successes()),
+                    (expected.successes() > 0.0)
+                        .then(|| latencies.clone().sum::<f64>() / latencies.clone().count() as f64),
                     precision_of(filter),
                 ),
                 name @ ("p50" | "p90" | "p95" | "p99") => {

@@ -10,7 +10,7 @@ use fwit_analysis::run::select::{ComparedPart, build_selection_view};
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, RunFile};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::StopHandle;
-use fwit_engine::load::request_log::{LoggedRequest, RequestLog};
+use fwit_engine::load::request_log::{LoggedRequest, RequestLog, RequestOrigin};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_import::{ImportedItem, import_file};
@@ -258,8 +258,11 @@ struct Reads(RefCell<Vec<(usize, Micros, Micros)>>);
 
 impl RequestLog for Reads {
     fn record(&self, request: &LoggedRequest<'_>) {
-        if request.operation == "get" && request.outcome.is_success() {
-            let LoggedRequest { client, issued, latency, .. } = *request;
+        if let RequestOrigin::Load { client, .. } = request.origin
+            && request.operation == "get"
+            && request.outcome.is_success()
+        {
+            let LoggedRequest { issued, latency, .. } = *request;
             self.0.borrow_mut().push((client as usize, issued + latency, latency));
         }
     }

@@ -1,7 +1,7 @@
 //! What a plan's mix implies: the operations that the load sends, and the records that they touch.
 
 use super::Plan;
-use crate::protocol::file::{FlowStepSpec, OperationSpec, StepSpec};
+use crate::protocol::file::{FlowStepSpec, OperationSpec, RequestSpec, StepSpec};
 use crate::protocol::{
     CUSTOM_PROTOCOL, CleanupRule, Flow, FlowStep, KeyPool, KeySelection, Operation, OperationKind,
     RecordGuard, RequestEffect, StepState,
@@ -71,7 +71,51 @@ impl Plan {
     /// Whether the cleanup deletes what an operation writes, or else reports it. Unless the plan
     /// says otherwise, that holds for the keys that fwit generates for a real cluster.
     pub fn cleans_up_after(&self, write: &Operation) -> bool {
-        self.switches.cleanup.unwrap_or(write.has_generated_key && self.cluster.sim.is_none())
+        self.switches.cleanup.unwrap_or_else(|| {
+            write.has_generated_key
+                && self.cluster.sim.is_none()
+                && !self.has_doubtful_delete(write)
+        })
+    }
+
+    /// Whether the delete for a write's keys is one of the user's that the load never sends, and has
+    /// no key in its path. It may then delete something else.
+    fn has_doubtful_delete(&self, write: &Operation) -> bool {
+        let protocol = &self.cluster.protocol;
+        let CleanupRule::DeleteWith(op) = write.cleanup else { return false };
+        protocol.name() == CUSTOM_PROTOCOL
+            && protocol.operations().get(op).is_some_and(|delete| !delete.has_key_in_path())
+            && !self.has_weight(op)
+            && self.steps_in_mix().all(|step| step.op != op)
+    }
+
+    /// The user's deletes that the cleanup may send.
+    pub fn deletes_of_cleanup(&self) -> Vec<&RequestSpec> {
+        let protocol = &self.cluster.protocol;
+        let file = protocol.source_file();
+        let writes = self.operations_in_mix().filter(|_| protocol.name() == CUSTOM_PROTOCOL);
+        let deletes = writes.filter(|write| self.cleans_up_after(write)).filter_map(|write| {
+            let CleanupRule::DeleteWith(delete) = write.cleanup else { return None };
+            match protocol.operations().get(delete) {
+                Some(delete) => Some(&file.find_operation(&delete.name)?.request),
+                None => file.find_operation(&write.name)?.cleanup.as_ref(),
+            }
+        });
+        deletes.collect()
+    }
+
+    /// Whether the run may send a second create, to learn whether an operation returns the IDs of
+    /// existing records. A load with an exact count sends just that count.
+    pub fn may_repeat_create(&self, create: &Operation) -> bool {
+        let has_no_equal_requests =
+            create.create.has_supplied_values || self.has_identity_per_client();
+        self.load.limit.is_none()
+            && create.kind == OperationKind::Write
+            && create.fills_pool
+            && !create.has_generated_key
+            && !create.create.always_creates
+            && (has_no_equal_requests || self.cleans_up_after(create))
+            && self.changes_items_of(create)
     }
 
     /// Whether an operation writes a counter that an earlier run may have left. The cleanup keeps

@@ -335,6 +335,12 @@ impl Operation {
         self.request.uses_variable(TemplateVariable::Key)
     }
 
+    /// Before the query, where a key may be only a parameter.
+    pub(crate) fn has_key_in_path(&self) -> bool {
+        let key = Placeholder::Variable(TemplateVariable::Key);
+        self.request.path.placeholders_before_query().any(|found| *found == key)
+    }
+
     pub(super) fn uses_key_number(&self) -> bool {
         let numbered = (&Placeholder::Variable(TemplateVariable::Key), PlaceholderEncoding::Number);
         self.request.placeholders().any(|found| found == numbered)

@@ -25,6 +25,17 @@ pub struct HomeLatency {
     #[serde(with = "gap_encoding")]
     pub hist: SparseHistogram,
     pub timeouts: u32,
+    /// The same latencies of the other failed requests and the aborted ones, as lower bounds.
+    #[serde(default, with = "gap_encoding", skip_serializing_if = "SparseHistogram::is_empty")]
+    pub censored: SparseHistogram,
+}
+
+impl HomeLatency {
+    /// Without requests.
+    pub fn new(op: String, kind: OperationKind) -> HomeLatency {
+        let empty = SparseHistogram::default;
+        HomeLatency { op, kind, hist: empty(), timeouts: 0, censored: empty() }
+    }
 }
 
 impl HomeRecord {
@@ -44,6 +55,7 @@ impl HomeRecord {
         let is_same = |known: &&mut HomeLatency| known.op == more.op && known.kind == more.kind;
         if let Some(sum) = self.latency.iter_mut().find(is_same) {
             sum.hist.merge(&more.hist);
+            sum.censored.merge(&more.censored);
             sum.timeouts = sum.timeouts.saturating_add(more.timeouts);
         } else if !more.hist.is_empty() || more.timeouts > 0 {
             let index = self.latency.partition_point(|known| known.op <= more.op);

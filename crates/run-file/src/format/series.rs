@@ -101,6 +101,9 @@ pub struct FlowSecondStats {
     /// How long the failed passes that ended with a timeout had taken. Absent in older files.
     #[serde(default, with = "gap_encoding", skip_serializing_if = "SparseHistogram::is_empty")]
     pub timed_out: SparseHistogram,
+    /// The same for the other failed passes, and for those that were cut off. Absent in older files.
+    #[serde(default, with = "gap_encoding", skip_serializing_if = "SparseHistogram::is_empty")]
+    pub unsuccessful: SparseHistogram,
 }
 
 impl FlowSecondStats {
@@ -108,6 +111,7 @@ impl FlowSecondStats {
     pub fn cell_count(&self) -> usize {
         self.durations.bucket_counts().len()
             + self.timed_out.bucket_counts().len()
+            + self.unsuccessful.bucket_counts().len()
             + self.failed_by_step.len()
     }
 
@@ -122,6 +126,7 @@ impl FlowSecondStats {
     pub fn merge(&mut self, more: &FlowSecondStats) {
         self.durations.merge(&more.durations);
         self.timed_out.merge(&more.timed_out);
+        self.unsuccessful.merge(&more.unsuccessful);
         for (step, count) in &more.failed_by_step {
             let known = self.failed_by_step.entry(*step).or_default();
             *known = known.saturating_add(*count);
@@ -176,6 +181,9 @@ pub struct OperationSecondStats {
     pub kinds: BTreeMap<RequestOutcome, u32>,
     #[serde(default, skip_serializing_if = "is_zero")]
     pub aborted: u32,
+    /// The tries of polled steps that were followed by another. They are in no other count.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub polls: u32,
     /// Latency at the cluster. Version 1 called it `service`.
     #[serde(
         default,
@@ -187,6 +195,10 @@ pub struct OperationSecondStats {
     /// Response times.
     #[serde(default, with = "gap_encoding", skip_serializing_if = "SparseHistogram::is_empty")]
     pub response: SparseHistogram,
+    /// Lower bounds of the cluster latency: of the failed and the aborted requests. Absent in older
+    /// files.
+    #[serde(default, with = "gap_encoding", skip_serializing_if = "SparseHistogram::is_empty")]
+    pub censored: SparseHistogram,
     /// By the clients' home node, in the order of the run's nodes, up to the last with a request.
     /// Absent for a single node, and in older files.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -239,6 +251,7 @@ impl OperationSecondStats {
             (&mut self.conflict, more.conflict),
             (&mut self.errors, more.errors),
             (&mut self.aborted, more.aborted),
+            (&mut self.polls, more.polls),
         ] {
             *sum = sum.saturating_add(more);
         }
@@ -248,11 +261,12 @@ impl OperationSecondStats {
         }
         self.cluster.merge(&more.cluster);
         self.response.merge(&more.response);
+        self.censored.merge(&more.censored);
     }
 
     /// Whether no request ended.
     pub fn is_empty(&self) -> bool {
-        self.successes + self.errors + self.aborted == 0
+        [self.successes, self.errors, self.aborted, self.polls] == [0; 4]
     }
 }
 

@@ -183,7 +183,7 @@ impl LatencyRecord {
     }
 }
 
-/// Censored latencies: timeouts, requests aborted by Stop, and requests that never got a
+/// Censored latencies: requests that failed, were cut off, or never got a
 /// connection.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct CensoredLatencyRecord {

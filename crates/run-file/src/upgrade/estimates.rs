@@ -54,7 +54,7 @@ fn collect_by_first_hop(file: &RunFile, is_of_home: fn(&str, &str) -> bool) -> V
     for entry in file.latency.iter().filter(|entry| entry.measure == Measure::Cluster) {
         let Some(op) = file.operations.iter().find(|op| op.name == entry.op) else { continue };
         let hist = entry.hist.to_sparse();
-        let latency = HomeLatency { op: op.name.clone(), kind: op.kind, hist, timeouts: 0 };
+        let latency = HomeLatency { hist, ..HomeLatency::new(op.name.clone(), op.kind) };
         for home in homes.iter_mut().filter(|home| is_of_home(&home.node, &entry.node)) {
             home.add_latency(&latency);
         }

@@ -2,6 +2,7 @@
 
 use fwit_engine::cluster::addresses::CONNECTIONS_PER_ORIGIN;
 use fwit_engine::load::backoff::ClientPauseTotals;
+use fwit_engine::recorder::Recorder;
 use fwit_plan::plan::{LoadModel, NodeConfig};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
@@ -192,7 +193,8 @@ pub(super) fn find_rate_not_sustained(input: &HealthInput) -> Option<Finding<'st
         return None;
     }
     let counts = input.measured_counts();
-    let ended = counts.completed + counts.errors() + input.recorder.expected_refusals;
+    let Recorder { expected_refusals, measured_polls, .. } = *input.recorder;
+    let ended = counts.completed + counts.errors() + expected_refusals + measured_polls;
     let due = input.due as f64;
     let missing = input.due.saturating_sub(ended) as f64;
     // Allow for the number of requests that a healthy cluster would have in flight now. Requests

@@ -282,6 +282,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         } else {
             self.run.shared.workload.due.total()
         };
+        traffic.scheduled_later = shared.workload.due_later.get();
         let never_issued = traffic.scheduled.saturating_sub(recorder.issued_count());
         let without_resources = traffic.unsent.min(traffic.scheduled);
         traffic.unsent = never_issued + without_resources;

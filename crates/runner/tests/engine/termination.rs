@@ -33,7 +33,8 @@ fn planned_end_drains_requests_and_stop_aborts_them() {
         run_on_fake_cluster(read_only_plan(12), &cluster, Some(Micros::from_secs(20.0)));
     assert_eq!(file.ended, RunEndReason::Stopped);
     let cut = view.total.outcome_count(RequestOutcome::Aborted);
-    assert!(cut > 0 && view.total.service.censored.unwrap().count == cut, "{:?}", view.total);
+    let bounds = file.censored.iter().filter(|entry| entry.measure == Measure::Service);
+    assert!(cut > 0 && bounds.map(|entry| entry.count).sum::<u64>() == cut, "{:?}", view.total);
 }
 
 /// The cluster hangs for the last 8 of 24 s, with 20 clients.

@@ -60,6 +60,7 @@ fn random_recorder_calls(clients: u32, ops: u32, nodes: u32) -> Vec<(u64, Record
                 sent: Micros(issued),
                 redirect: Micros(0),
                 redirect_overhead: Micros::ZERO,
+                earlier_tries: Micros::ZERO,
                 done: Micros(issued + took),
                 outcome,
                 bytes: BodyByteCounts {

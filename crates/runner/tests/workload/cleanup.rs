@@ -225,7 +225,9 @@ fn a_server_that_refuses_duplicates_is_cleaned_up() {
         let mut scenario = Scenario::from_curl();
         let create = &mut scenario.protocol()["operations"][0];
         (create["request"]["body"]["text"], create["always_creates"]) =
-            (json!("n${int(1,999999999)}"), json!(always_creates));
+            (json!("${u.name}"), json!(always_creates));
+        let rows: String = (0..5000).map(|row| format!("n{row}\n")).collect();
+        scenario.add_file("u", format!("name\n{rows}").as_bytes());
         api.respond_instead(move |request, items| {
             items
                 .values()

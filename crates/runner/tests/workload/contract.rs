@@ -218,7 +218,7 @@ steps:
   - {delete: '/items/${id}', headers: {X-Code: '${code}'}}",
     );
     scenario.stop_at = Some(Micros::from_secs(30.0));
-    assert_check(&scenario.run(&api).unwrap(), CheckKind::Cleanup, CheckStatus::Passed, "3 keys");
+    assert_check(&scenario.run(&api).unwrap(), CheckKind::Cleanup, CheckStatus::Passed, "2 keys");
     assert!(
         api.state().items.is_empty() && api.state().requests_to("GET", "/unrelated").is_empty()
     );

@@ -66,7 +66,7 @@ fn a_failed_default_cleanup_is_reported_but_fails_no_check() {
     api.respond_instead(|request, _| (request.method == "DELETE").then(|| (403, json!({}))));
     let file = key_value_scenario("${key}").run(&api).unwrap();
     assert!(file.checks.iter().all(|check| check.status == CheckStatus::Passed));
-    let note = fwit_analysis::checks::describe_removal_of_own_keys(
+    let note = fwit_analysis::checks::describe_unchecked_cleanup(
         file.cleanup.as_ref().unwrap(),
         &file.plan,
     );
@@ -102,9 +102,8 @@ fn the_end_of_the_duration_finishes_the_passes_but_a_stop_or_a_count_does_not() 
     let steps = "steps: [{post: /items, json: {a: '${uuid}'}, capture: {id: /id}, think: 1m}, {delete: '/items/${id}'}]";
     for (load, stop_at, remaining) in [
         ("duration: 2s", None, 0),
-        // One create is repeated, to see whether it returns a new record.
-        ("duration: 2s", Some(Micros::from_secs(1.0)), 41),
-        ("requests: 40", None, 41),
+        ("duration: 2s", Some(Micros::from_secs(1.0)), 40),
+        ("requests: 40", None, 40),
     ] {
         let mut scenario =
             Scenario::from_short_form(&format!("load: {{clients: 40, {load}}}\n{steps}"));
@@ -113,7 +112,7 @@ fn the_end_of_the_duration_finishes_the_passes_but_a_stop_or_a_count_does_not() 
         let file = scenario.run(&api).unwrap();
         assert_eq!(api.state().items.len(), remaining, "{load} {stop_at:?}");
         assert_eq!(file.totals.values().map(|counts| counts.issued).sum::<u64>(), 40);
-        assert!(api.clock.now() < Micros::from_secs(10.0), "no pause is kept");
+        assert!(api.clock.now() < Micros::from_secs(32.0), "the pause is shortened");
     }
 }
 

@@ -140,7 +140,11 @@ fn order_values_and_counts_equal_the_log_of_the_server() {
                 as u64;
         let [flow] = &file.flows[..] else { panic!("{case}") };
         let steps = Vec::from_iter(flow.steps.iter().map(|step| (step.op.as_str(), step.failed)));
-        assert_eq!(steps, [0, 1, 2].map(|step| (STEPS[step], failed_at(step))), "{case}");
+        let failed_later = |step: usize| {
+            later.iter().filter(|it| step_of(it) == Some(step) && it.status == 400).count() as u64
+        };
+        let failed = |step: usize| (STEPS[step], failed_at(step) + failed_later(step));
+        assert_eq!(steps, [0, 1, 2].map(failed), "{case}");
         assert_eq!(
             (flow.completed, flow.completed + flow.failed() + flow.cut_off),
             (completed, passes.len() as u64),

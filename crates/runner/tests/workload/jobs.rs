@@ -52,8 +52,9 @@ fn a_job_takes_as_long_as_the_server_worked_on_it() {
         let (flow, server) = (&file.flows[0], api.state());
         assert_eq!(server.requests_to("GET", "/jobs/").len(), 40 * 9);
         assert_eq!((flow.completed, flow.steps[1].tries), (40, Some(40 * 9)));
-        let step = flow.steps[1].times.as_ref().unwrap().durations.to_histogram();
-        assert!(step.equivalent(step.max(), 802_000) && step.equivalent(step.min(), 802_000));
+        let step = build_run_view(&file).row(Some("wait")).unwrap().cluster;
+        assert!([step.min_us, step.max_us].iter().all(|us| us.abs_diff(802_000) < 1_000));
+        assert_eq!((file.totals["wait"].issued, file.traffic.polls), (40, 40 * 8));
         let passes = flow.durations.to_histogram();
         assert!(passes.equivalent(passes.max(), 806_000), "{}", passes.max());
         assert_eq!(server.requests_to("GET", "/files/job-").len(), 40);

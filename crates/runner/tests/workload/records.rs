@@ -217,6 +217,9 @@ fn check_combination(source: Source, path: Path, form: usize, server: Server) {
     let is_own = matches!(source, Source::Create | Source::RedirectNewestFirst);
     for is_trial in [false, true] {
         let api = start_server(server);
+        // A trial sends no second create.
+        let is_own =
+            is_own && !(is_trial && source == Source::Create && server == Server::Status200);
         let output = match is_trial {
             true => format!("{:?}", scenario.trial(&api)),
             false => {
@@ -350,8 +353,8 @@ fn a_token_in_a_credential_header_names_no_record() {
 fn a_flow_deletes_its_additional_record_if_that_id_equals_a_literal_by_chance() {
     let mut scenario = scenario(Source::Create, Path::Flow, FORMS[0]);
     scenario.protocol()["operations"][0]["request"]["body"]["price"] = json!(6_002);
-    let api = start_server(Server::Status201);
-    scenario.trial(&api);
+    let api = start_server(Server::Status200);
+    scenario.run(&api).unwrap();
     assert_eq!(api.state().requests_to("DELETE", "/notes/6002").len(), 1);
 }
 

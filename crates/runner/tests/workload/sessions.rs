@@ -101,17 +101,9 @@ fn sessions_order_and_counts_match_the_servers_log() {
             let mut requests =
                 [server.requests_to("GET", "/first"), server.requests_to("POST", "/")].concat();
             requests.sort_by_key(|request| request.at);
-            // The passes that the end cuts off are finished without pauses.
-            let is_hurried = |request: &&ApiRequest| {
-                let pass = request.path.split_once('?').unwrap().1;
-                let of_pass = requests.iter().filter(|other| other.path.ends_with(pass));
-                let pause_s = if is_step(request, "/third") { 7.0 } else { 4.0 };
-                let previous = of_pass.take_while(|other| other.path != request.path).last();
-                previous.is_some_and(|previous| request.at.since(previous.at).as_secs() < pause_s)
-            };
-            let end = requests.iter().position(is_hurried).unwrap();
-            assert!(requests[end].at.since(requests[0].at).as_secs() > warmup_s + 57.0);
-            requests.truncate(end);
+            let finishing: u64 = file.traffic.added.iter().map(|added| added.sent).sum();
+            let later = requests.split_off(requests.len() - finishing as usize);
+            assert!(later[0].at.since(requests[0].at).as_secs() > warmup_s + 57.0);
             assert_sessions(&requests, jars);
 
             // With random arrivals, the load begins a moment before its first request.
@@ -121,9 +113,11 @@ fn sessions_order_and_counts_match_the_servers_log() {
             });
             let count =
                 |status| measured.clone().filter(|request| request.status == status).count() as u64;
+            let failed_later = later.iter().filter(|request| request.status == 502).count() as u64;
             let flow = &file.flows[0];
             assert!(
-                flow.completed.abs_diff(count(200)) + flow.steps[2].failed.abs_diff(count(502))
+                flow.completed.abs_diff(count(200))
+                    + flow.steps[2].failed.abs_diff(count(502) + failed_later)
                     <= tolerance,
                 "{flow:?}"
             );

@@ -366,14 +366,15 @@ fn trials_keep_existing_records_and_secrets() {
             AnyClock::new(api.clock.clone()),
             &|| false,
         ));
-        let left = assert_nothing_harmed_or_revealed(
-            case,
-            &api,
-            &format!("{:?}", steps.unwrap().unwrap()),
-        );
+        let report = format!("{:?}", steps.unwrap().unwrap());
+        let left = assert_nothing_harmed_or_revealed(case, &api, &report);
+        // A trial sends no second create, so it may have to withhold its delete.
+        let is_explained = report.contains("always_creates") && report.contains("Left behind");
         assert!(
-            left == 0 || ![Style::Status201, Style::Status200].contains(&case.style),
-            "{case:?}"
+            left == 0
+                || is_explained
+                || ![Style::Status201, Style::Status200].contains(&case.style),
+            "{case:?}: {report}"
         );
     }
 }

@@ -35,14 +35,14 @@ fn step_heading(index: usize, op: &str, labels: &EndpointLabels) -> TableCell {
     }
 }
 
-/// Comparisons need the figures of each second, which a step with `retry` has only for its tries.
+/// Comparisons need the figures of each second, which an older file has only for the single tries.
 pub(super) fn compared_step_heading(
     index: usize,
     step: &FlowStepResult,
     labels: &EndpointLabels,
 ) -> TableCell {
     let mut heading = step_heading(index, &step.op, labels);
-    heading.text.extend(step.tries.map(|_| ", each try"));
+    heading.text.extend(step.counts_each_try.then_some(", each try"));
     heading
 }
 
@@ -70,9 +70,7 @@ fn describe_counting(run: &RunView) -> String {
             format_count_with_noun(run.total.issued, "request")
         ));
     }
-    sentences.push(
-        "Times leave out pauses and failures. A pass includes waits in the load generator.".into(),
-    );
+    sentences.push("Times leave out pauses. A pass includes waits in the load generator.".into());
     if run.file.flows.iter().flat_map(|flow| &flow.steps).any(|step| step.tries.is_some()) {
         sentences.push("A step with tries lasts until its expected response.".into());
     }
@@ -80,7 +78,7 @@ fn describe_counting(run: &RunView) -> String {
     // Otherwise its warning says why they have ended.
     if cut_off > 0 && run.file.describe_withheld_load().is_none() {
         sentences.push(format!(
-            "The end of the load or an aborted request cut off {}, which is no failure.",
+            "The end of the load or an aborted request cut off {}. That is no failure, but the time until then counts.",
             format_count_with_noun(cut_off, "pass")
         ));
     }

@@ -1,7 +1,7 @@
 //! A run's result for one screen of a terminal. Each figure appears once, and the verdict is last.
 
 use fwit_analysis::checks::{
-    Check, CheckKind, CheckStatus, describe_removal_of_own_keys, overall_status,
+    Check, CheckKind, CheckStatus, describe_unchecked_cleanup, overall_status,
 };
 use fwit_analysis::judgement::health::health_without_caveats;
 use fwit_analysis::run::flows::has_only_flows;
@@ -21,6 +21,7 @@ use super::run::caveats_beside_findings;
 use super::stats_table::{column_header, latency_table_with_columns};
 use super::{Block, ColumnHeader, Document, TextStyle, hint_block, text_block};
 use super::{Cause, Caveats};
+use crate::run::added_requests::describe_added_requests;
 use crate::run::checks::{self, SeriousFailure};
 use crate::run::errors::{UnlimitedFailures, advice_for_run};
 use crate::run::facts::run_setup_facts;
@@ -174,13 +175,14 @@ fn list_notes(run: &RunView, caveats: &Caveats) -> Vec<String> {
     let notes = [
         run.file.health.warning(WarningKind::ClientsPaused).map(|hint| hint.text.clone()),
         run.file.health.warning(WarningKind::UnfinishedPasses).map(|hint| hint.text.clone()),
+        describe_added_requests(&run.file.traffic.added),
         subscribers::event_delivery_summary(run).map(|delivery| delivery.line),
         passed(CheckKind::Revocation).map(|check| format!("Revocation: {}.", check.detail)),
         passed(CheckKind::Cleanup).map(|check| format!("Cleanup: {}.", check.detail)),
         run.file
             .cleanup
             .as_ref()
-            .and_then(|cleanup| describe_removal_of_own_keys(cleanup, &run.file.plan)),
+            .and_then(|cleanup| describe_unchecked_cleanup(cleanup, &run.file.plan)),
         RemainingData::find(run).map(|data| data.describe()),
     ];
     of_caveats.into_iter().chain(notes).flatten().collect()

@@ -12,6 +12,7 @@ use fwit_analysis::run::view::{
 };
 use fwit_analysis::sweep::{SweepRun, total_duration};
 use fwit_plan::plan::Plan;
+use fwit_plan::protocol::file::RequestSpec;
 use fwit_plan::protocol::{Operation, RecordGuard};
 use fwit_quantities::units::{Micros, capitalize, format_three_significant_digits};
 use fwit_run_file::format::WindowDurations;
@@ -118,17 +119,34 @@ pub fn trust_origins_prompt(origins: &[String], is_login: bool) -> [String; 2] {
     [text, format!("Trust {them} and start")]
 }
 
-/// Lists the writes of the load in the user's protocol. `None` if it has none.
+/// Lists the writes of the load in the user's protocol, and those that fwit may add to them. `None`
+/// if it has none.
 pub fn describe_writes(plans: &[&Plan]) -> Option<String> {
+    let of_load = plans.iter().flat_map(|plan| plan.writes_of_load());
+    let mut line = format!("Writes: {}.", list_requests(of_load.map(|write| &write.request))?);
+    let repeated = plans.iter().flat_map(|plan| {
+        let creates = plan.operations_in_mix().filter(|create| plan.may_repeat_create(create));
+        creates.filter_map(|it| plan.cluster.protocol.source_file().find_operation(&it.name))
+    });
+    if let Some(creates) = list_requests(repeated.map(|create| &create.request)) {
+        line += &format!(" To detect an upsert, a load may add a second create: {creates}.");
+    }
+    if let Some(deletes) = list_requests(plans.iter().flat_map(|plan| plan.deletes_of_cleanup())) {
+        line += &format!(" The cleanup sends {deletes}.");
+    }
+    Some(line)
+}
+
+/// Names each request once. `None` if there are none.
+fn list_requests<'a>(requests: impl Iterator<Item = &'a RequestSpec>) -> Option<String> {
     /// An OpenAPI document may have hundreds.
     const MAX_LISTED: usize = 20;
     let mut seen = BTreeSet::new();
-    let writes = plans.iter().flat_map(|plan| plan.writes_of_load());
-    let labels = writes.map(|write| write.request.label().replace(char::is_control, " "));
+    let labels = requests.map(|request| request.label().replace(char::is_control, " "));
     let mut labels = Vec::from_iter(labels.filter(|label| seen.insert(label.clone())));
     let more = labels.split_off(labels.len().min(MAX_LISTED)).len();
     labels.extend((more > 0).then(|| format!("and {more} more")));
-    (!labels.is_empty()).then(|| format!("Writes: {}.", labels.join("; ")))
+    (!labels.is_empty()).then(|| labels.join("; "))
 }
 
 /// What the page asks about before it sends these plans. `None` if the guard covers all their

@@ -34,10 +34,9 @@ pub(crate) fn homes_in_seconds(
             for (node, own) in file.nodes.iter().zip(&stats.homes) {
                 if let Some(home) = homes.iter_mut().find(|home| home.node == node.name) {
                     home.add_latency(&HomeLatency {
-                        op: op.name.clone(),
-                        kind: op.kind,
                         hist: own.hist.clone(),
                         timeouts: own.timeouts,
+                        ..HomeLatency::new(op.name.clone(), op.kind)
                     });
                 }
             }

@@ -6,6 +6,7 @@ use fwit_plan::protocol::OperationKind;
 use fwit_run_file::format::HomeRecord;
 use fwit_run_file::percentiles::{PercentileVisibility, percentile_visibility};
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
+use fwit_stats::survival::censored_quantile_of_buckets;
 
 use super::MIN_GROUP_RATIO;
 
@@ -38,11 +39,25 @@ impl Requests<'_> {
     }
 }
 
-/// Timeouts count as slower than all responses.
+/// Its lists have ascending times, µs, with their counts.
 #[derive(Clone, Debug, Default)]
 pub struct LatencySample {
-    successes: SparseHistogram,
+    successes: Vec<(u64, u64)>,
+    /// Those beyond the median of the successes. The others change no percentile from there on.
+    lower_bounds: Vec<(u64, u64)>,
     count: u64,
+}
+
+/// Timeouts count as slower than all responses.
+const TIMEOUT_US: u64 = u64::MAX;
+
+/// Each time is the middle of its bucket.
+fn list_times<'a>(parts: impl Iterator<Item = &'a SparseHistogram> + Clone) -> Vec<(u64, u64)> {
+    let time = |&(bucket, count): &(_, u32)| {
+        let (start, width) = bucket_start_and_width(bucket);
+        ((start + width / 2).max(1), u64::from(count))
+    };
+    SparseHistogram::sum(parts).bucket_counts().iter().map(time).collect()
 }
 
 impl LatencySample {
@@ -55,9 +70,14 @@ impl LatencySample {
                 .flat_map(|home| &home.latency)
                 .filter(|part| requests.includes(&part.op, part.kind)),
         );
-        let successes = SparseHistogram::sum(parts.iter().map(|part| &part.hist));
+        let successes = list_times(parts.iter().map(|part| &part.hist));
+        let median = censored_quantile_of_buckets(&successes, &[], 0.5);
+        let mut lower_bounds = list_times(parts.iter().map(|part| &part.censored));
+        lower_bounds.retain(|(us, _)| median.is_some_and(|median| *us > median.value()));
         let timeouts: u64 = parts.iter().map(|part| u64::from(part.timeouts)).sum();
-        LatencySample { count: successes.count() + timeouts, successes }
+        lower_bounds.extend((timeouts > 0).then_some((TIMEOUT_US, timeouts)));
+        let count = successes.iter().chain(&lower_bounds).map(|(_, count)| count).sum();
+        LatencySample { successes, lower_bounds, count }
     }
 
     pub fn count(&self) -> u64 {
@@ -83,15 +103,11 @@ impl LatencySample {
         (has_gap && self.visibility(0.5) == PercentileVisibility::Full).then_some(peaks)
     }
 
-    /// The middle of its bucket. The lowest rank is 1.
+    /// The lowest rank is 1.
     fn value_at_rank(&self, rank: u64) -> Option<f64> {
-        let mut seen = 0;
-        let (bucket, _) = self.successes.bucket_counts().iter().find(|(_, count)| {
-            seen += u64::from(*count);
-            seen >= rank
-        })?;
-        let (start, width) = bucket_start_and_width(*bucket);
-        Some((start + width / 2).max(1) as f64)
+        let quantile = Some(rank as f64 / self.count as f64).filter(|_| rank <= self.count)?;
+        let found = censored_quantile_of_buckets(&self.successes, &self.lower_bounds, quantile)?;
+        (found.value() != TIMEOUT_US).then(|| found.value() as f64)
     }
 
     /// Its interval widens with the number of `compared` samples, as the most extreme of them does.

@@ -7,6 +7,12 @@ use serde_json::Value;
 
 /// Names the first setting of the load that differs; `None` if the loads are equal.
 pub(super) fn describe_other_load(baseline: &RunFile, run: &RunFile) -> Option<String> {
+    let counts_each_try = |file: &RunFile| {
+        file.flows.iter().flat_map(|flow| &flow.steps).any(|step| step.counts_each_try)
+    };
+    if counts_each_try(baseline) && !counts_each_try(run) {
+        return Some("The baseline counts each try of a polled step. Record it again.".into());
+    }
     let clients = known_clients(baseline).zip(known_clients(run));
     let difference = match clients.filter(|(before, now)| before != now) {
         Some((before, now)) => format!("another number of clients ({before}, not {now})"),

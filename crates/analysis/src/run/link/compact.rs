@@ -61,6 +61,7 @@ pub(super) fn coarsen_seconds(
             let sum = first.ops.entry(name.clone()).or_default();
             sum.cluster.merge(&std::mem::take(&mut op.cluster));
             sum.response.merge(&std::mem::take(&mut op.response));
+            sum.censored.merge(&std::mem::take(&mut op.censored));
             sum.add_homes(&std::mem::take(&mut op.homes));
         }
         // The medians of the groups in the selected seconds stay exact.
@@ -71,6 +72,7 @@ pub(super) fn coarsen_seconds(
             }
             op.cluster = merge_adjacent_buckets(&op.cluster, resolution.bucket_step);
             op.response = merge_adjacent_buckets(&op.response, resolution.bucket_step);
+            op.censored = merge_adjacent_buckets(&op.censored, resolution.bucket_step);
         }
     }
     let unselected = run.series.seconds.iter_mut().filter(|it| !options.selects_second(it.t_s));
@@ -139,11 +141,13 @@ pub(super) fn coarsen_homes(run: &mut RunFile, step: u16, options: &LinkOptions)
                 .flat_map(|median| [median.low_us, median.high_us])
                 .map(|us| bucket_index(us as u64));
             let Some((low, high)) = ends.clone().min().zip(ends.max()) else { continue };
-            latency.hist = move_buckets(&latency.hist, &|index| match index {
+            let coarsen = |index| match index {
                 _ if index < low => merged_bucket(index, step).min(low - 1),
                 _ if index > high => merged_bucket(index, step).max(high + 1),
                 _ => index,
-            });
+            };
+            latency.hist = move_buckets(&latency.hist, &coarsen);
+            latency.censored = move_buckets(&latency.censored, &coarsen);
         }
     }
     run.homes != exact
@@ -340,6 +344,9 @@ fn columns_to_objects(mut fields: Map<String, Value>, rows: usize) -> Value {
     Value::Array(list.into_iter().map(Value::Object).collect())
 }
 
+/// Each takes about ten characters of a link.
+const MAX_EXACT_CENSORED_VALUES: usize = 300;
+
 /// The latencies that tables show get their own cells. `histograms` are those of the run's
 /// `latency`, followed by those of `censored`.
 pub(super) fn choose_cell_boundaries(
@@ -364,12 +371,11 @@ pub(super) fn choose_cell_boundaries(
         .flat_map(|(_, summary)| summary.at_us)
         .for_each(|us| ends.add_own_cell_for(us));
     view.reads_by_node.iter().for_each(|reads| ends.add_own_cell_for(reads.at_us[0]));
-    // Keep exact values for censored latencies, so that their order relative to the other latencies
-    // does not change.
-    for histogram in histograms.iter().skip(run.latency.len()) {
-        histogram
-            .iter_recorded()
-            .for_each(|bucket| ends.add_own_cell_for(bucket.value_iterated_to()));
+    // A file has no exact mean of its censored latencies, so these stay exact unless they are many.
+    let censored = histograms.iter().skip(run.latency.len()).flat_map(Histogram::iter_recorded);
+    let censored = BTreeSet::from_iter(censored.map(|bucket| bucket.value_iterated_to()));
+    if censored.len() <= MAX_EXACT_CENSORED_VALUES {
+        censored.into_iter().for_each(|us| ends.add_own_cell_for(us));
     }
     ends
 }

@@ -168,6 +168,7 @@ fn remove_per_second_nodes_and_outcomes(run: &mut RunFile, options: &LinkOptions
                 any |= std::mem::take(&mut op.not_found) > 0;
                 any |= std::mem::take(&mut op.conflict) > 0;
             }
+            any |= !std::mem::take(&mut op.censored).is_empty();
             // Timeouts are part of the latencies.
             any |= op.kinds.extract_if(.., |kind, _| *kind != RequestOutcome::Timeout).count() > 0;
         }

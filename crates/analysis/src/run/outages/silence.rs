@@ -42,7 +42,7 @@ impl SecondActivity {
         let timeouts = stats.kinds.get(&RequestOutcome::Timeout).copied().unwrap_or_default();
         let reads = (kind == Some(OperationKind::Read)).then_some(&mut self.reads);
         for counts in reads.into_iter().chain([&mut self.all]) {
-            counts.successes += u64::from(stats.successes);
+            counts.successes += u64::from(stats.successes) + u64::from(stats.polls);
             counts.errors += u64::from(stats.errors);
             counts.timeouts += u64::from(timeouts);
         }

@@ -11,7 +11,6 @@ use crate::consistency::read_back::initial_counters::InitialCounters;
 use crate::environment::{Clock, Transport};
 use crate::identity::state::Identity;
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
-use crate::records::ledger::{MIN_REFUSALS, Refusal};
 use crate::records::{SharedPoolItem, WithheldOperation};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
@@ -20,7 +19,6 @@ use crate::workload::labels::explain_withheld;
 use crate::workload::pass_cursor::{Readiness, TryEnd};
 use crate::workload::request_values::Pass;
 use crate::workload::tracking::WriteTracker;
-use crate::workload::upsert_check::UpsertCheck;
 
 /// The one client of a population.
 pub(super) struct TrialClient<'a> {
@@ -68,11 +66,9 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         for (_, flow) in shared.plan.flows_of(population).take_while(|_| !is_stopped()) {
             self.send_flow(flow, client).await;
         }
-        self.delete_additional_items(&order, client).await;
     }
 
-    /// Sends an operation. If it needs an item, first sends the requests that provide one and show
-    /// that it is new.
+    /// Sends an operation. If it needs an item, first sends the request that provides one.
     async fn obtain_item_and_send(&mut self, op: usize, client: &mut TrialClient<'_>) {
         let shared = self.shared;
         let mut reserved = client.keys.reserve(shared, op);
@@ -81,14 +77,6 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         if is_pool_empty && !self.has_failed_to_provide_item(provider) {
             self.send_operation(client, &reserved, None).await;
             reserved = client.keys.reserve(shared, op);
-        }
-        for _ in 0..MIN_REFUSALS {
-            if reserved.refusal == Some(Refusal::Undecided) {
-                let items =
-                    UpsertCheck::new(shared).send_additional_create(reserved.op, self.node).await;
-                self.adopt_additional_items(client.keys, items);
-                reserved = client.keys.reserve(shared, op);
-            }
         }
         if reserved.sent_for.is_none() {
             let TrialClient { identity, keys, .. } = *client;
@@ -113,27 +101,6 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         self.results.iter().any(|step| {
             step.role == TrialRole::Operation(op) && (step.is_error || step.captured.is_none())
         })
-    }
-
-    /// Deletes the items of additional creates with one of `ops`. Only failures are shown.
-    async fn delete_additional_items(&mut self, ops: &[usize], client: &mut TrialClient<'_>) {
-        let shared = self.shared;
-        let operations = shared.protocol.operations();
-        for pool in std::mem::take(&mut self.additional_items) {
-            let deletes_from_pool =
-                |op: &usize| operations[*op].is_delete() && operations[*op].named_pool() == pool;
-            let Some(delete) = ops.iter().copied().find(deletes_from_pool) else { continue };
-            let reserved = client.keys.reserve(shared, delete);
-            if reserved.sent_for.is_none() {
-                self.send_operation(client, &reserved, None).await;
-                self.results.pop_if(|step| !step.is_error);
-            }
-        }
-    }
-
-    fn adopt_additional_items(&mut self, keys: &ClientKeys, items: Vec<SharedPoolItem>) {
-        self.additional_items.extend(items.iter().map(|item| item.borrow().id.pool));
-        keys.adopt_items(items, u32::MAX);
     }
 
     /// `in_pass` also has the deadline of a step with `retry`.
@@ -188,18 +155,6 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         self.results.push(step);
         if result.outcome.is_success() {
             self.record_success(&request, &result).await;
-        }
-
-        if let Some(item) =
-            items.first().filter(|item| UpsertCheck::new(shared).must_repeat_create(op, item))
-        {
-            let repeated = UpsertCheck::new(shared)
-                .repeat_create(&mut chosen, request, item, result.node)
-                .await;
-            match pass {
-                Some(pass) => pass.add_additional_items(op, repeated),
-                None => self.adopt_additional_items(keys, repeated),
-            }
         }
         end
     }

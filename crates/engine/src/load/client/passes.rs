@@ -1,21 +1,23 @@
 //! Sends a client's passes through flows: measured during the load, and unmeasured after its end.
 
+use std::ops::Range;
 use std::pin::pin;
 
 use futures_util::FutureExt;
-use fwit_plan::protocol::ThinkTime;
+use fwit_plan::protocol::{FlowStep, OperationKind, ThinkTime};
+use fwit_quantities::sample::RequestSample;
 use fwit_quantities::units::Micros;
 
 use super::VirtualClient;
 use crate::environment::{Clock, Transport};
 use crate::identity::state::JarLoan;
 use crate::load::pending_request::PendingRequest;
-use crate::load::unfinished_passes::UnfinishedPass;
+use crate::load::unfinished_passes::{Finishing, UnfinishedPass};
 use crate::recorder::{PassSample, StepPlace};
 use crate::request::exchange::OperationRequest;
 use crate::request::unmeasured::RetryPolicy;
 use crate::workload::pass::{PassRunner, PassSender, StepRequest};
-use crate::workload::pass_cursor::{PassCursor, StepSample, TryEnd};
+use crate::workload::pass_cursor::{PassCursor, Readiness, StepSample, TryEnd};
 use crate::workload::request_values::Pass;
 use crate::workload::tracking::WriteTracker;
 use crate::workload::upsert_check::UpsertCheck;
@@ -34,24 +36,64 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let mut pending = PendingPass {
             client: self,
             flow,
+            begun: due,
             pass: Pass::new(&self.shared.protocol, &loan),
             cursor: PassCursor::default(),
             is_too_late: self.shared.routing.permits.is_closed_to_new_requests(),
         };
         let first = Some(FirstRequest { due, queued: queued + waited });
-        let mut sender = MeasuredSteps { client: self, flow, first };
+        let mut sender = MeasuredSteps { client: self, flow, first, polled: None };
         runner.run(&pending.pass, &mut pending.cursor, &mut sender).await;
         pending.cursor.last_think_time(runner.steps)
     }
 
     /// Sends the remaining steps of a pass after the load. Returns whether all have succeeded.
-    pub(crate) async fn finish_pass(&self, unfinished: UnfinishedPass) -> bool {
-        let UnfinishedPass { flow, mut cursor, pass, .. } = unfinished;
-        let Some(runner) = self.pass_runner(flow) else { return false };
+    pub(crate) async fn finish_pass(
+        &self,
+        unfinished: UnfinishedPass,
+        finishing: &Finishing,
+    ) -> bool {
+        let shared = &*self.shared;
+        let Some(mut runner) = self.pass_runner(unfinished.flow) else { return false };
+        runner.steps = &runner.steps[..unfinished.steps.end];
+        let longest_pass =
+            shared.recording.recorder.borrow().longest_completed_pass(unfinished.flow);
+        let last_pause_end = finishing.latest_end_of_pauses(&unfinished, longest_pass);
+        let UnfinishedPass { flow, begun, steps, recorded, mut cursor, pass, .. } = unfinished;
+
+        let last_end = cursor.thinking_since().unwrap_or_else(|| shared.clock.now());
+        let needed = self.longest_pauses(runner.steps, steps, &cursor);
+        let available = last_pause_end.since(last_end);
+        let pause_share =
+            if needed > available { available.0 as f64 / needed.0 as f64 } else { 1.0 };
+        let mut sender = FinishingSteps { client: self, finishing, last_end, pause_share };
         let earlier = cursor.ended_steps().len();
-        runner.run(&pass, &mut cursor, &mut UnmeasuredSteps { client: self }).await;
+        runner.run(&pass, &mut cursor, &mut sender).await;
+
+        // A failure may be fwit's own doing if the server had less time than the plan gives it.
+        if pause_share == 1.0 {
+            let cut_off = PassSample { flow, begun, steps: &recorded, is_at_end: false };
+            shared
+                .recording
+                .recorder
+                .borrow_mut()
+                .record_finished_pass(&cut_off, cursor.ended_steps());
+        }
         cursor.is_at_end(runner.steps)
             && !cursor.ended_steps()[earlier..].iter().any(StepSample::is_failure)
+    }
+
+    /// The think times before the `remaining` steps, at most.
+    fn longest_pauses(
+        &self,
+        steps: &[FlowStep],
+        remaining: Range<usize>,
+        cursor: &PassCursor,
+    ) -> Micros {
+        let current = cursor.thinking_since().map(|_| cursor.last_think_time(steps));
+        let later = steps[remaining.start..remaining.end - 1].iter().map(|step| step.think);
+        let usual = self.population.model.think_time();
+        Micros(current.into_iter().chain(later).map(|own| own.unwrap_or(usual).at(1.0).0).sum())
     }
 
     /// Records that the first request of a pass was due, but never sent.
@@ -101,11 +143,33 @@ struct FirstRequest {
     queued: Micros,
 }
 
-struct MeasuredSteps<'a, T, C> {
+struct MeasuredSteps<'a, T: Transport, C: Clock> {
     client: &'a VirtualClient<T, C>,
     flow: usize,
     /// `None` once it was sent.
     first: Option<FirstRequest>,
+    polled: Option<PolledStep>,
+}
+
+/// A step between two of its tries, for which no request in flight accounts.
+struct PolledStep {
+    place: StepPlace,
+    op: usize,
+    node: u16,
+    since: Micros,
+}
+
+impl<T: Transport, C: Clock> Drop for MeasuredSteps<'_, T, C> {
+    fn drop(&mut self) {
+        let Some(PolledStep { place, op, node, since }) = self.polled else { return };
+        let (shared, client) = (&*self.client.shared, self.client.number);
+        let now = shared.clock.now();
+        let sample = RequestSample {
+            earlier_tries: now.since(since),
+            ..RequestSample::new(client, op as u8, node, now)
+        };
+        shared.recording.recorder.borrow_mut().record_step_cut_off(place, &sample);
+    }
 }
 
 impl<T: Transport, C: Clock> MeasuredSteps<'_, T, C> {
@@ -122,6 +186,7 @@ impl<T: Transport, C: Clock> MeasuredSteps<'_, T, C> {
         shared.workload.limit.begin_later_request();
         if self.client.population.model.is_open() {
             shared.workload.due.increment(now >= windows.measured_from);
+            shared.workload.due_later.update(|count| count + 1);
         }
         true
     }
@@ -138,23 +203,44 @@ impl<T: Transport, C: Clock> PassSender for MeasuredSteps<'_, T, C> {
     }
 
     async fn send(&mut self, request: StepRequest<'_>) -> Option<TryEnd> {
-        let StepRequest { pass, index, reserved, retry_until } = request;
+        let StepRequest { pass, index, reserved, retry_until, polled_since } = request;
         let now = self.client.shared.clock.now();
         let FirstRequest { due, queued } = self.first.take().or_else(|| {
             self.begin_later_request(now).then_some(FirstRequest { due: now, queued: Micros::ZERO })
         })?;
-        let place = StepPlace { flow: self.flow, index, retry_until };
+        let earlier_tries = polled_since.map_or(Micros::ZERO, |since| now.since(since));
+        let place = StepPlace { flow: self.flow, index, retry_until, earlier_tries };
+        self.polled = None;
         let end = self.client.execute_request(reserved, Some(pass), Some(place), due, now).await?;
-        Some(TryEnd { due: due + queued, ..end })
+        let due = due + queued;
+        self.polled = (end.readiness == Readiness::NotYet).then(|| PolledStep {
+            place,
+            op: reserved.op,
+            node: end.node,
+            since: polled_since.unwrap_or(due),
+        });
+        Some(TryEnd { due, ..end })
     }
 }
 
-struct UnmeasuredSteps<'a, T, C> {
+struct FinishingSteps<'a, T, C> {
     client: &'a VirtualClient<T, C>,
+    finishing: &'a Finishing,
+    /// When the last response arrived, which may have been during the load.
+    last_end: Micros,
+    /// The part of each think time that is kept, 0 to 1.
+    pause_share: f64,
 }
 
-impl<T: Transport, C: Clock> PassSender for UnmeasuredSteps<'_, T, C> {
+impl<T: Transport, C: Clock> PassSender for FinishingSteps<'_, T, C> {
+    async fn think(&mut self, own: Option<ThinkTime>) {
+        let think = self.client.generator.borrow_mut().next_think_time(own);
+        let kept = Micros::from_secs(think.as_secs() * self.pause_share);
+        self.client.shared.clock.sleep_until(self.last_end + kept).await;
+    }
+
     async fn send(&mut self, step: StepRequest<'_>) -> Option<TryEnd> {
+        let _permit = self.finishing.acquire_permit().await;
         let (client, StepRequest { pass, reserved, .. }) = (self.client, step);
         let (shared, keys, op) = (&*client.shared, client.keys.as_deref()?, reserved.op);
         let identity = shared.identities.of_client(client.number);
@@ -178,7 +264,8 @@ impl<T: Transport, C: Clock> PassSender for UnmeasuredSteps<'_, T, C> {
             let repeated = upserts.repeat_create(&mut chosen, request, item, exchange.node).await;
             pass.add_additional_items(op, repeated);
         }
-        Some(exchange.to_try_end(issued, shared.clock.now()))
+        self.last_end = shared.clock.now();
+        Some(exchange.to_try_end(issued, self.last_end))
     }
 }
 
@@ -186,6 +273,7 @@ impl<T: Transport, C: Clock> PassSender for UnmeasuredSteps<'_, T, C> {
 struct PendingPass<'a, T: Transport, C: Clock> {
     client: &'a VirtualClient<T, C>,
     flow: usize,
+    begun: Micros,
     pass: Pass,
     cursor: PassCursor,
     /// It began after the end of the load, so it sends nothing and is not recorded.
@@ -197,19 +285,22 @@ impl<T: Transport, C: Clock> Drop for PendingPass<'_, T, C> {
         if self.is_too_late {
             return;
         }
-        let (shared, flow) = (&*self.client.shared, self.flow);
-        let steps = &shared.protocol.flows()[flow].steps;
-        let is_at_end = self.cursor.is_at_end(steps);
-        let sample = PassSample { flow, steps: self.cursor.ended_steps(), is_at_end };
-        shared.recording.recorder.borrow_mut().record_pass(&sample, shared.clock.now());
+        let (shared, flow, begun) = (&*self.client.shared, self.flow, self.begun);
+        let (steps, now) = (&shared.protocol.flows()[flow].steps, shared.clock.now());
+        let is_write =
+            |step: &FlowStep| shared.protocol.operations()[step.op].kind != OperationKind::Read;
+        let cursor = std::mem::take(&mut self.cursor);
+        let unfinished =
+            cursor.steps_to_finish(steps, is_write).map(|steps| (steps, cursor.clone()));
+        let is_at_end = cursor.is_at_end(steps);
+        let recorded = cursor.into_samples(steps, now);
+        let sample = PassSample { flow, begun, steps: &recorded, is_at_end };
+        shared.recording.recorder.borrow_mut().record_pass(&sample, now);
         shared.workload.limit.end_pass_of_flow();
-        if self.cursor.can_continue(steps) {
-            shared.workload.unfinished_passes.add(UnfinishedPass {
-                client: self.client.number,
-                flow,
-                cursor: std::mem::take(&mut self.cursor),
-                pass: std::mem::take(&mut self.pass),
-            });
+        if let Some((steps, cursor)) = unfinished {
+            let (client, pass) = (self.client.number, std::mem::take(&mut self.pass));
+            let unfinished = UnfinishedPass { client, flow, begun, steps, recorded, cursor, pass };
+            shared.workload.unfinished_passes.add(unfinished);
         }
     }
 }

@@ -155,9 +155,8 @@ fn deletes_only_keys_of(writer: &Operation, delete: &Operation, pool_captures: &
         found => *found == Placeholder::Variable(TemplateVariable::Key),
     });
     // A generated key has one row, as an item has. A key in the query may be only a parameter.
-    let key = Placeholder::Variable(TemplateVariable::Key);
-    let is_key_target = delete.request.path.placeholders_before_query().any(|found| *found == key)
-        || delete.request.body.uses_variable(TemplateVariable::Key);
+    let is_key_target =
+        delete.has_key_in_path() || delete.request.body.uses_variable(TemplateVariable::Key);
     let has_row_of_writer = |file: &str| {
         let has_row_of_key =
             writer.addresses_generated_key() && delete.addresses_row_of(file) && is_key_target;

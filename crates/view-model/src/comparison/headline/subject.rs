@@ -93,7 +93,7 @@ impl<'a> Passes<'a> {
         let mut steps = Vec::new();
         for step in flows.filter(|own| own.name == flow).flat_map(|own| &own.steps) {
             // The latency of a try says nothing about the time of a step with `retry`.
-            if step.tries.is_none() && !steps.contains(&step.op.as_str()) {
+            if !step.counts_each_try && !steps.contains(&step.op.as_str()) {
                 steps.push(&step.op);
             }
         }

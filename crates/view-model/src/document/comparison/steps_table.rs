@@ -123,7 +123,7 @@ impl<'a> StepRows<'a> {
             && !judged.is_some_and(|judged| judged.verdict.is_change());
         let all = 0..self.operations.len();
         let longest_us = self.groups().map(|it| self.time_us(it, all.clone())).fold(0.0, f64::max);
-        let adds_up = self.results.iter().all(|step| step.tries.is_none());
+        let adds_up = self.results.iter().all(|step| !step.counts_each_try);
         let spans =
             self.groups().filter(|_| adds_up && longest_us > 0.0).map(|group| TimelineSpan {
                 from: self.time_us(group, 0..steps.start) / longest_us,
