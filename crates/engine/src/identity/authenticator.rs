@@ -72,7 +72,7 @@ pub(crate) struct Authenticator<'a, T, C> {
     pub(crate) rng: &'a RefCell<RandomStream>,
     pub(crate) identity: &'a Identity,
     pub(crate) cookies: &'a SharedJar,
-    /// Otherwise the jar stays empty.
+    /// Whether the jar gets the cookies of all responses, and not only of a login or a client step.
     pub(crate) keeps_cookies: bool,
     /// Whether the requests belong to a client's setup or teardown, which the run's key authorizes.
     pub(crate) is_client_step: bool,
@@ -130,7 +130,8 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
             return Box::pin(self.send_anonymously(call)).await;
         }
         let adds_headers = self.session.has_credentials(self.protocol)
-            || self.keeps_cookies
+            || self.stores_cookies()
+            || !self.cookies.borrow().is_empty()
             || !call.request.headers.paths_on_node.is_empty();
         match adds_headers && call.takes_credentials() {
             true => Box::pin(self.send_authorized(call)).await,
@@ -353,18 +354,18 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         let request =
             call.request.with_headers(page_headers.as_ref().unwrap_or(&call.request.headers));
         let call = &TransportRequest { request: &request, ..*call };
-        if !self.keeps_cookies {
+        let has_cookies = !self.cookies.borrow().is_empty();
+        if !has_cookies && !self.stores_cookies() {
             return self.transport.send(call).await;
         }
         // Most flows get no cookies, and so need no URL.
         let url =
             LazyCell::new(|| self.cookie_url(call.base, &call.request.path, &call.request.headers));
-        let has_cookies = !self.cookies.borrow().is_empty();
         let headers = has_cookies.then(|| self.with_cookies(&url, &call.request.headers)).flatten();
         let request = call.request.with_headers(headers.as_ref().unwrap_or(&call.request.headers));
         let reply = self.transport.send(&TransportRequest { request: &request, ..*call }).await?;
         // A logout clears the cookie, but the check needs to know whether the old one still works.
-        if self.identity.is_revoked() {
+        if self.identity.is_revoked() || !self.stores_cookies() {
             return Ok(reply);
         }
         for (_, header) in reply
@@ -373,6 +374,9 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             .iter()
             .filter(|(name, _)| name.eq_ignore_ascii_case(SET_COOKIE))
         {
+            if Rc::ptr_eq(self.cookies, &self.identity.cookies) {
+                self.identity.record_cookie(&url, header, self.protocol.keeps_cookies());
+            }
             if let Some((name, value)) = self.cookies.borrow_mut().store(&url, header) {
                 self.session.add_secret(
                     self.identity,
@@ -382,6 +386,11 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             }
         }
         Ok(reply)
+    }
+
+    fn stores_cookies(&self) -> bool {
+        self.keeps_cookies
+            || self.is_client_step && self.protocol.source_file().keeps_cookies_in_passes()
     }
 
     /// The URL by which the jar knows a request. The nodes are one site, with the first one's name.

@@ -38,7 +38,7 @@ mod native {
     const MAX_COOKIES: usize = 200;
     const MAX_COOKIE_BYTES: usize = 8_192;
 
-    #[derive(Default)]
+    #[derive(Clone, Default)]
     pub(crate) struct CookieJar(CookieStore);
 
     impl CookieJar {
@@ -212,7 +212,7 @@ mod native {
 /// A page can't read cookies, and refuses plans with `cookies: true` before they start.
 #[cfg(target_arch = "wasm32")]
 mod page {
-    #[derive(Default)]
+    #[derive(Clone, Default)]
     pub(crate) struct CookieJar {}
 
     impl CookieJar {

@@ -223,13 +223,15 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         let mut moved = None::<ProtocolRequest>;
         let mut earlier_headers = ForeignHeaders::default();
         let mut redirects = 0;
+        let keeps_cookies = self.protocol.source_file().keeps_cookies_in_passes();
         loop {
             let (base, current) =
                 moved.as_ref().map_or((base_url, request), |moved| (origin, moved));
             let call =
                 TransportRequest::with_text(0, base, current).with_redirects(RedirectMode::Manual);
             self.session.count_sent_request();
-            let mut reply = self.send_with_cookies(&call).await?;
+            let mut reply =
+                Authenticator { keeps_cookies, ..*self }.send_with_cookies(&call).await?;
             reply.headers.append(&earlier_headers);
             let is_decided = login.classify(&reply.as_protocol_response()).is_some();
             let location = reply
@@ -238,13 +240,8 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
                 .map(ForeignText::unmasked)
                 .filter(|_| !is_decided && redirects < MAX_REDIRECTS);
             let next = location.and_then(|location| {
-                let method = method_after_redirect(
-                    base,
-                    current,
-                    reply.status,
-                    location,
-                    self.protocol.keeps_cookies(),
-                )?;
+                let method =
+                    method_after_redirect(base, current, reply.status, location, keeps_cookies)?;
                 let (new_origin, path) = split_origin_and_path(location)?;
                 (new_origin == origin).then(|| redirected_request(current, method, path))
             });

@@ -25,7 +25,11 @@ pub(crate) struct Identity {
     /// That of the run, unless each client logs in.
     pub token: Rc<TokenState>,
     pub cookies: SharedJar,
-    /// Whether its setup or its login has set cookies. Then no other jar can serve its passes.
+    /// The jars of the clients that share its login, and so get that login's cookies too.
+    jars_sharing_login: RefCell<Vec<SharedJar>>,
+    /// Whether its jar keeps the cookies of the load too, as with `cookies: true`.
+    keeps_jar: Cell<bool>,
+    /// Whether such a jar has cookies of its setup or its login. Then no other can serve its passes.
     has_session_cookies: Cell<bool>,
     /// Resolves when the last pass that has asked for the only jar returns it.
     last_turn: Cell<Option<oneshot::Receiver<()>>>,
@@ -86,18 +90,29 @@ impl Identity {
 
     pub fn complete_setup(&self) {
         self.setup.is_complete.set(true);
-        self.has_session_cookies.set(!self.cookies.borrow().list().is_empty());
+        self.has_session_cookies
+            .set(self.keeps_jar.get() && !self.cookies.borrow().list().is_empty());
     }
 
     pub fn has_session_cookies(&self) -> bool {
         self.has_session_cookies.get()
     }
 
-    /// A jar for one pass: a new one, unless the identity has a session. Passes get the jar of that
-    /// session in the order in which they ask.
+    /// Call this when its own jar has got a cookie. `keeps_jar` is the protocol's `cookies: true`.
+    pub(super) fn record_cookie(&self, url: &str, header: &str, keeps_jar: bool) {
+        self.keeps_jar.set(keeps_jar);
+        // With `cookies: true`, each client has a login of its own, or none.
+        for jar in self.jars_sharing_login.borrow().iter().filter(|_| !keeps_jar) {
+            jar.borrow_mut().store(url, header);
+        }
+    }
+
+    /// A jar for one pass, with the cookies of the identity's login and setup. It is a copy, unless the
+    /// identity keeps its jar. Passes then get that jar in the order in which they ask.
     pub async fn lend_jar(&self) -> JarLoan {
         if !self.has_session_cookies() {
-            return JarLoan { jar: SharedJar::default(), _turn: None };
+            let first = (!self.keeps_jar.get()).then(|| self.cookies.borrow().clone());
+            return JarLoan { jar: Rc::new(RefCell::new(first.unwrap_or_default())), _turn: None };
         }
         let (turn, end_of_turn) = oneshot::channel();
         if let Some(earlier) = self.last_turn.replace(Some(end_of_turn)) {
@@ -317,7 +332,14 @@ impl Identities {
     /// Adds identities up to this number, and replaces those that an earlier period has revoked.
     pub fn provide(&mut self, count: u32, has_own_login: bool) {
         let token = || if has_own_login { Rc::default() } else { self.run.token.clone() };
-        let new = |client| Rc::new(Identity::for_client(client, token()));
+        let new = |client| {
+            let identity = Identity::for_client(client, token());
+            if !has_own_login && !self.run.keeps_jar.get() {
+                identity.cookies.replace(self.run.cookies.borrow().clone());
+                self.run.jars_sharing_login.borrow_mut().push(identity.cookies.clone());
+            }
+            Rc::new(identity)
+        };
         for identity in self.clients.iter_mut().filter(|identity| identity.is_revoked()) {
             *identity = new(identity.index());
         }

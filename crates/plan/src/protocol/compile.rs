@@ -107,6 +107,7 @@ pub(super) struct ProtocolCompiler {
     browser_problems: Vec<(String, String)>,
     id_names: BTreeSet<String>,
     has_node_placeholder: bool,
+    keeps_cookies_in_passes: bool,
     /// It differs from that of a status request only during [`ProtocolCompiler::with_context`].
     context: RequestContext,
     header_sets: HeaderSets,
@@ -124,6 +125,7 @@ impl ProtocolCompiler {
             browser_problems: Vec::new(),
             id_names: list_id_names(file),
             has_node_placeholder: uses_node_placeholder(file),
+            keeps_cookies_in_passes: file.keeps_cookies_in_passes(),
             context: RequestContext {
                 shared_headers: file.headers.clone(),
                 keeps_cookies: file.keeps_cookies(),
@@ -401,9 +403,12 @@ impl ProtocolCompiler {
         steps: &[StepSpec],
         shared_rules: &[ResponseRule],
     ) -> Vec<Operation> {
-        self.with_variable(TemplateVariable::ApiKey, |compiler| {
-            compiler.compile_steps(section, steps, shared_rules)
-        })
+        let context = RequestContext {
+            special_variable: Some(TemplateVariable::ApiKey),
+            keeps_cookies: self.keeps_cookies_in_passes,
+            ..self.context().clone()
+        };
+        self.with_context(context, |compiler| compiler.compile_steps(section, steps, shared_rules))
     }
 
     /// A shared header may have a client's value, which earlier steps and the run's own lack.

@@ -509,7 +509,8 @@ impl ProtocolFile {
         self.cookies == Some(true)
     }
 
-    /// Whether the passes of its flows keep cookies. A page can't read them.
+    /// Whether the passes of its flows keep cookies, and begin with those of the login and the client's
+    /// setup. A page can't read them.
     pub fn keeps_cookies_in_passes(&self) -> bool {
         self.cookies.unwrap_or(cfg!(not(target_arch = "wasm32")))
     }

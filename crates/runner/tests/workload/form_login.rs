@@ -325,3 +325,39 @@ fn a_renewal_fetches_the_csrf_tokens_that_each_login_replaces() {
     assert_check(&file, CheckKind::Login, CheckStatus::Passed, "18 logins");
     assert_check(&file, CheckKind::Cleanup, CheckStatus::Passed, "6 teardown");
 }
+
+#[test]
+fn each_pass_begins_with_the_cookies_of_the_login_and_of_its_clients_setup() {
+    let flow = "steps: [{get: '/feed/${client}'}, {get: /next}]";
+    let mix = "steps: [{get: '/feed/${client}'}]\nmix: {get_feed: 1}";
+    for (steps, cookies) in [(flow, ""), (mix, ""), (flow, "cookies: false")] {
+        let mut scenario = Scenario::from_short_form(&format!(
+            "load: {{clients: 2, rate: 20, arrivals: constant, duration: 1s, warmup: 0}}
+auth: {{header: X-Token}}
+login: {{request: {{method: POST, path: /login, body: '${{password}}'}}, token: {{pointer: /token}}}}
+client_setup: [{{post: '/hello/${{client}}'}}]
+{steps}
+{cookies}"
+        ));
+        scenario.key = Some(CREDENTIALS);
+        let api = RestApi::default();
+        api.state().delays.insert("/next".into(), Micros(200_000));
+        api.respond_instead(|request, _| {
+            let cookie = match request.path.strip_prefix("/hello/") {
+                Some(client) => format!("own={client}; Path=/"),
+                None if request.path == "/login" => "login=1; Path=/".into(),
+                None => "visit=1; Path=/".into(),
+            };
+            Some((200, json!({ "token": "t", "cookies": [cookie] })))
+        });
+        scenario.run(&api).unwrap();
+        scenario.trial(&api);
+        let server = api.state();
+        let feeds = server.requests_to("GET", "/feed/");
+        assert_eq!(feeds.len(), 21, "passes must not wait for each other");
+        for feed in feeds {
+            let expected = cookies.is_empty().then(|| format!("login=1; own={}", &feed.path[6..]));
+            assert_eq!(feed.headers.get("cookie"), expected.as_ref(), "{steps}");
+        }
+    }
+}

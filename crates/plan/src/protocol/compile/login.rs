@@ -66,6 +66,7 @@ impl ProtocolCompiler {
             placeholders: PlaceholderScope { is_dynamic: true, has_repetitions: true, names },
             special_variable: Some(TemplateVariable::ApiKey),
             escapes_text_bodies: true,
+            keeps_cookies: self.keeps_cookies_in_passes,
             ..self.context().clone()
         };
         context.shared_headers.retain(|_, value| is_shared_with_login(value));
