@@ -123,7 +123,7 @@ pub fn run_plan_natively(
     let mut task = RunTask { plan, search: search.map(Rc::new), start, inputs };
     let mut part_of = None;
     if let Some(part) = &config.part {
-        part_of = Some(Box::new(part.apply_to(&mut task)?));
+        part_of = Some(Box::new(part.apply_to(&mut task, config.api_key.as_deref())?));
         progress.print_line(&part.describe_start());
     }
     let handle = &RunHandle::default();

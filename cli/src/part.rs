@@ -3,7 +3,7 @@
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_plan::data::SharedDraw;
 use fwit_plan::plan::Plan;
-use fwit_plan::plan::serialization::to_result_plan_file;
+use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::plan::split::{PartIndex, PartKind, plan_for_part, validate_native_split};
 use fwit_run_file::checks::{Check, CheckKind};
 use fwit_run_file::format::RunFile;
@@ -46,7 +46,7 @@ impl ScheduledPart {
     }
 
     /// Reduces the task of the whole run to this part. Returns what its file must say about that run.
-    pub fn apply_to(&self, task: &mut RunTask) -> Result<PartOfRun> {
+    pub fn apply_to(&self, task: &mut RunTask, api_key: Option<&str>) -> Result<PartOfRun> {
         let whole = task.plan.clone().with_generated_name_if_unnamed();
         task.inputs
             .restrict_to_part(&whole, self.share, &self.shared_files)
@@ -60,7 +60,7 @@ impl ScheduledPart {
             start_at: format!("{:.3}", self.start_at),
             number: self.share.index + 1,
             count: self.share.count,
-            plan: to_result_plan_file(&whole),
+            plan: task.inputs.mask_secrets_in(to_plan_file(&whole), api_key),
         })
     }
 

@@ -597,10 +597,11 @@ fn an_experiment_is_resumed_with_its_kept_values_and_the_supplied_credentials() 
 fn a_failed_expectation_does_not_quote_the_secret_that_it_repeats() {
     let folder = TempDir::new().unwrap();
     let key = "Literal7header";
-    let step =
-        json!({ "get": "/a", "headers": { "X-Api-Key": key }, "expect": { "contains": key } });
+    let expect = json!([{ "contains": key }, { "contains": "Unsaved7flag" }]);
+    let step = json!({ "get": "/a", "headers": { "X-Api-Key": key }, "expect": expect });
     write_flow(folder.path(), &RestApi::default().serve(), &step);
-    let printed = crate::run_line(folder.path(), "run flow.json -o run.json");
+    let line = "run flow.json -o run.json -H 'Authorization: Bearer Unsaved7flag'";
+    let printed = crate::run_line(folder.path(), line);
     let saved = fs::read_to_string(folder.path().join("run.json")).unwrap();
     assert!(printed.text.contains("expected the body to contain"), "{printed:?}");
     assert_eq!(secrets_in(&(printed.text + &saved)), [""; 0]);

@@ -8,6 +8,7 @@ mod table;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use self::data_file::load_file;
@@ -16,6 +17,7 @@ use self::table::UnclearNumber;
 use crate::plan::split::PartIndex;
 use crate::plan::{BaseUrl, ClusterConfig, DataFileEntry, Plan, RowOrder};
 use crate::protocol::{DataFileUse, MAX_RENDERED_MIB, Protocol, ProtocolFeature};
+use crate::secret::without_supplied_secrets;
 
 pub use self::data_file::{DataFile, MAX_DATA_FILE_BYTES, sha256_hex};
 pub use self::table::DataTable;
@@ -103,11 +105,17 @@ impl RunInputs {
         Ok(())
     }
 
-    /// The API key and the secret headers, which a result must not repeat.
-    pub fn credentials(&self, api_key: Option<&str>) -> Vec<String> {
+    /// A plan, or the settings of an experiment, as a result may contain them: also without copies of
+    /// the secret headers and the API key.
+    pub fn mask_secrets_in<T: Serialize + DeserializeOwned + Default>(
+        &self,
+        settings: T,
+        api_key: Option<&str>,
+    ) -> T {
         let password = api_key.and_then(|key| Some(key.split_once(':')?.1));
         let headers = self.secret_headers.0.iter().map(|(_, value)| value.as_str());
-        headers.chain(api_key).chain(password).map(String::from).collect()
+        let credentials = headers.chain(api_key).chain(password).map(String::from);
+        without_supplied_secrets(settings, &Vec::from_iter(credentials))
     }
 
     pub fn is_of_part(&self) -> bool {

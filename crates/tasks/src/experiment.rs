@@ -9,6 +9,7 @@ use fwit_analysis::experiment::{
 };
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_plan::data::RunInputs;
+use fwit_plan::plan::serialization::to_plan_file;
 use fwit_quantities::units::Micros;
 use fwit_runner::experiment::ExperimentEnvironment;
 use fwit_worker_protocol::{FromWorker, OpenedExperiment, RunFailure, StartRequest};
@@ -134,7 +135,7 @@ impl ExperimentTask {
 
     pub fn assemble_result(
         &self,
-        outcome: ExperimentOutcome,
+        mut outcome: ExperimentOutcome,
         finished_at: String,
     ) -> Result<(ExperimentFile, ExperimentView), RunFailure> {
         let metadata = ExperimentMetadata {
@@ -144,7 +145,15 @@ impl ExperimentTask {
             environment: self.start.environment.clone(),
             calibration: self.calibration_facts.clone(),
         };
-        experiment::assemble_experiment_result(&self.experiment, outcome, metadata)
+        let api_key = self.start.api_key.as_deref();
+        for (index, variant) in (0..).zip(&self.experiment.variants) {
+            let plan = self.inputs.mask_secrets_in(to_plan_file(&variant.plan), api_key);
+            for period in outcome.periods.iter_mut().filter(|period| period.variant == index) {
+                period.run.plan.cluster.custom.clone_from(&plan.cluster.custom);
+            }
+        }
+        let masked = self.experiment.with_masked_file(&self.inputs, api_key);
+        experiment::assemble_experiment_result(&masked, outcome, metadata)
             .map_err(|error| error.to_string().into())
     }
 }

@@ -13,6 +13,7 @@ use fwit_engine::run_state::observer::RunObserver;
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::data::RunInputs;
 use fwit_plan::plan::Plan;
+use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
 use fwit_quantities::units::Micros;
 use fwit_runner::early_stop::ThresholdCheckHistory;
 use fwit_runner::report::{RunMetadata, RunReporter};
@@ -67,6 +68,8 @@ impl RunTask {
     ) -> Result<RunFile, RunFailure> {
         let transport = host.connect_plan(&mut self.plan, &mut self.start.api_key)?;
         let clock = host.clock();
+        let result_plan =
+            self.inputs.mask_secrets_in(to_plan_file(&self.plan), self.start.api_key.as_deref());
         let (run, start) = self.into_live_run(transport.clone(), clock.clone(), handle);
         run.set_calibration(start.calibration);
         run.set_earliest_start(start.begin_at_ms.map(|at| {
@@ -82,6 +85,7 @@ impl RunTask {
                 test_id: start.test_id,
                 sweep: start.sweep_membership,
             },
+            result_plan.clone(),
             clock.now(),
         );
         let thresholds = RefCell::new(ThresholdCheckHistory::default());
@@ -96,7 +100,10 @@ impl RunTask {
             checkpoints.send_if_due(host, run, handle);
         };
         match host.execute_run(&run, &on_snapshot).await {
-            Ok(ended) => Ok(RunReporter::new(&run).to_run_file(ended, &checkpoints.metadata(host))),
+            Ok(ended) => {
+                let file = RunReporter::new(&run).to_run_file(ended, &checkpoints.metadata(host));
+                Ok(RunFile { plan: result_plan, ..file })
+            }
             Err(error) => {
                 Err(host.explain_start_error(error, &run.shared.plan.cluster, &transport).await)
             }
@@ -121,6 +128,7 @@ const CHECKPOINT_INTERVAL: Micros = Micros(4_500_000);
 /// The page saves the checkpoints for recovery.
 struct CheckpointSender {
     metadata: RefCell<RunMetadata>,
+    result_plan: PlanFile,
     has_load_started: Cell<bool>,
     last_sent_at: Cell<Micros>,
     /// Number of seconds that the page has.
@@ -130,9 +138,10 @@ struct CheckpointSender {
 }
 
 impl CheckpointSender {
-    fn new(metadata: RunMetadata, now: Micros) -> CheckpointSender {
+    fn new(metadata: RunMetadata, result_plan: PlanFile, now: Micros) -> CheckpointSender {
         CheckpointSender {
             metadata: RefCell::new(metadata),
+            result_plan,
             has_load_started: Cell::new(false),
             last_sent_at: Cell::new(now),
             seconds_sent: Cell::new(0),
@@ -152,7 +161,10 @@ impl CheckpointSender {
             let start = run.shared.recording.windows.get().start;
             self.metadata.borrow_mut().started_at = host.timestamp(now.since(start));
         }
-        let run_so_far = |from| RunReporter::new(run).to_recovery_file(&self.metadata(host), from);
+        let run_so_far = |from| RunFile {
+            plan: self.result_plan.clone(),
+            ..RunReporter::new(run).to_recovery_file(&self.metadata(host), from)
+        };
         host.record_progress(run.phase.get(), &run_so_far);
         if !has_started || !host.has_page() {
             return;

@@ -9,7 +9,7 @@ use fwit_analysis::experiment::{
 };
 use fwit_analysis::run::remote_progress::{PeriodProgress, RemoteProgressSnapshot};
 use fwit_analysis::run::view::RunEndReason;
-use fwit_plan::data::SharedDraw;
+use fwit_plan::data::{RunInputs, SharedDraw};
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::split::split_plan;
 use fwit_quantities::units::Micros;
@@ -132,7 +132,8 @@ async fn run_in_several_browsers(
     if completed.periods.is_empty() {
         return Err(BrowserRunError::Stopped);
     }
-    let (file, _) = assemble_experiment_result(experiment, completed, observer.take_metadata())
+    let masked = experiment.with_masked_file(&RunInputs::default(), settings.api_key.as_deref());
+    let (file, _) = assemble_experiment_result(&masked, completed, observer.take_metadata())
         .map_err(|error| BrowserRunError::Merge(error.to_string()))?;
     Ok(BrowserExperimentOutcome { file, browsers: observer.take_browsers() })
 }

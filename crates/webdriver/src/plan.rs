@@ -6,9 +6,10 @@ use futures_util::future::try_join_all;
 use fwit_analysis::run::merge::{MergeError, RunMerger, RunPart};
 use fwit_analysis::run::recovery::recover_run;
 use fwit_analysis::run::remote_progress::RemoteProgressSnapshot;
-use fwit_plan::data::SharedDraw;
-use fwit_plan::plan::Plan;
+use fwit_plan::data::{RunInputs, SharedDraw};
+use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::plan::split::{PartIndex, PlanSplit};
+use fwit_plan::plan::{Plan, validate_plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 
@@ -69,7 +70,12 @@ pub(crate) async fn run_split_plan(
     let results = await_with_progress(try_join_all(jobs), &states, on_progress).await?;
     let mut outcome = match &fleet.browsers[..] {
         [browser] => single_browser_outcome(plan, browser, results)?,
-        browsers => merged_outcome(plan, browsers, results)?,
+        browsers => {
+            // The parts must match it, and each browser has masked the copies of the key.
+            let masked = RunInputs::default()
+                .mask_secrets_in(to_plan_file(plan), settings.api_key.as_deref());
+            merged_outcome(validate_plan(&masked).as_ref().unwrap_or(plan), browsers, results)?
+        }
     };
     for note in &split.notes {
         outcome.file.health.add_hint(fwit_run_file::warning::WarningKind::SplitPlan, note);

@@ -51,6 +51,15 @@ pub struct ExperimentVariant {
 }
 
 impl Experiment {
+    /// For assembling its result: its file has masks where it repeats a supplied credential.
+    #[must_use]
+    pub fn with_masked_file(&self, inputs: &RunInputs, api_key: Option<&str>) -> Experiment {
+        let mut masked = self.clone();
+        let settings = (masked.file.base, masked.file.variants);
+        (masked.file.base, masked.file.variants) = inputs.mask_secrets_in(settings, api_key);
+        masked
+    }
+
     /// The plan of each variant.
     pub fn plans(&self) -> Vec<&Plan> {
         self.variants.iter().map(|variant| &variant.plan).collect()
