@@ -58,7 +58,7 @@ pub async fn run_experiment<T: Transport, C: Clock + Clone>(
     env: ExperimentEnvironment<'_, T, C>,
     on_event: &dyn Fn(ExperimentEvent<'_>),
 ) -> Result<ExperimentOutcome, RunStartError> {
-    check_leaders_are_trusted(experiment, &env).await?;
+    check_clusters(experiment, &env).await?;
     require_leader_for_stickiness(experiment, &env).await?;
     let start = env.clock.now();
     let begin = ExperimentStartingPoint {
@@ -164,17 +164,17 @@ async fn require_leader_for_stickiness<T: Transport, C: Clock + Clone>(
     same_variants_error("no node names the leader")
 }
 
-/// Checks, once for each cluster of the variants, that the API key may be sent to its leader.
-async fn check_leaders_are_trusted<T: Transport, C: Clock + Clone>(
+/// Checks, once for each cluster of the variants, that its nodes belong together, and that the API key
+/// may be sent to its leader.
+async fn check_clusters<T: Transport, C: Clock + Clone>(
     experiment: &Experiment,
     env: &ExperimentEnvironment<'_, T, C>,
 ) -> Result<(), RunStartError> {
-    if env.api_key.is_none() {
-        return Ok(());
-    }
     let mut seen = Vec::new();
     for (i, variant) in experiment.variants.iter().enumerate() {
-        if seen.contains(&&variant.plan.cluster) || env.stop.is_stop_requested() {
+        let needs_check =
+            env.api_key.is_some() || variant.plan.cluster.protocol.reports_cluster_id();
+        if !needs_check || seen.contains(&&variant.plan.cluster) || env.stop.is_stop_requested() {
             continue;
         }
         seen.push(&variant.plan.cluster);

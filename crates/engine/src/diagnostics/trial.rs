@@ -19,7 +19,7 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::text_format::format_count_with_noun;
 
 use super::response_fields::list_response_fields;
-use crate::cluster::leader_search::LeaderSearch;
+use crate::cluster::leader_search::{LeaderSearch, StatusWait};
 use crate::consistency::register::hash_value;
 use crate::environment::{Clock, Transport, with_timeout};
 use crate::identity::client_steps::{ClientLifecycle, SetupStep};
@@ -49,7 +49,8 @@ const SETUP: &str = "setup";
 /// After a stop, only the current operation or flow, the cleanup and the teardown follow.
 ///
 /// # Errors
-/// A data file or the credentials are missing, or the login's origin is not confirmed.
+/// A data file or the credentials are missing, the login's origin is not confirmed, or the nodes
+/// belong to different clusters.
 pub async fn send_trial_requests<T: Transport, C: Clock>(
     mut plan: Plan,
     session: Rc<WorkloadSession>,
@@ -80,6 +81,12 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
     };
     let is_login_first = shared.plan.steps_before_login() == 0;
     if !is_login_first || trial.log_in(shared.run_identity()).await {
+        if shared.protocol.reports_cluster_id() && shared.plan.cluster.nodes.len() > 1 {
+            let search = LeaderSearch::new(&shared);
+            let statuses = Box::pin(search.find_leader_from_statuses(StatusWait::AllNodes));
+            with_timeout(&shared.clock, STATUS_TIMEOUT, statuses).await;
+            search.require_one_cluster()?;
+        }
         TokenRenewal::new(&shared).while_logged_in(Box::pin(trial.send_requests()), || ()).await;
     }
     Ok(trial.into_report())

@@ -145,7 +145,12 @@ fn nodes_of_different_clusters_get_no_write() {
             json!(if request.headers["host"].contains("n2") { "8" } else { "7" });
         Some((200, status))
     });
-    let error = etcd_scenario(&["n1", "n2", "n3"], &json!({})).run(&api).unwrap_err();
+    let scenario = etcd_scenario(&["n1", "n2", "n3"], &json!({}));
+    let error = scenario.run(&api).unwrap_err();
+    let (plan, session) = scenario.prepare();
+    let (transport, clock) = (AnyTransport::new(api.clone()), AnyClock::new(api.clock.clone()));
+    let trial = send_trial_requests(plan, session, transport, clock, &|| false);
+    assert_eq!(api.clock.block_on(trial).unwrap().err().as_ref(), Some(&error));
     assert!(error.to_string().contains("different clusters: (n1, n3) and (n2)"), "{error}");
     assert!(api.state().requests.iter().all(|request| request.path == STATUS_PATH));
     assert!(etcd_scenario(&["n1", "n3"], &json!({})).run(&api).is_ok());
