@@ -122,7 +122,8 @@ const ERROR_OUTCOMES: [&str; 6] =
 fn low_open_file_limit_is_reported_as_client_limit() {
     let load = json!({ "entities": 60, "think_ms": 0, "think_jitter_ms": 0, "failover": false });
     let slow = ServerFault::Slow(Duration::from_millis(20));
-    let (_, text, saved, _) = run_against_faulty_server("ulimit -n 60", slow, &load);
+    let (code, text, saved, _) = run_against_faulty_server("ulimit -n 60", slow, &load);
+    assert!(code == Some(4) && text.contains("the load was smaller than planned"), "{text}");
     assert!(
         text.contains("Limited by the load generator") && text.contains("open file limit"),
         "{text}"

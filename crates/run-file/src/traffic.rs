@@ -42,6 +42,9 @@ pub struct TrafficCounts {
     /// Why, as the end of a sentence.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub unsent_cause: String,
+    /// Whether this machine's open files, ports or memory, or its proxy, have shrunk the load.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub limited_by_machine: bool,
     /// Only of the measured window, like the next three.
     #[serde(skip_serializing_if = "ClientPauses::is_empty")]
     pub pauses: ClientPauses,
@@ -117,6 +120,7 @@ impl TrafficCounts {
             self.unsent_cause = other.unsent_cause;
         }
         other.added.into_iter().for_each(|requests| requests.add_to(&mut self.added));
+        self.limited_by_machine |= other.limited_by_machine;
         self.pauses.merge(other.pauses);
         self.routed_reads.merge(other.routed_reads);
         self.other_pages.merge(other.other_pages);

@@ -28,18 +28,33 @@ impl RunFile {
 
     /// `only 224 of 1,200 scheduled requests were sent`, if too many are missing.
     pub fn describe_unsent_load(&self) -> Option<String> {
-        (self.unexpected_unsent_share() > MAX_UNSENT_SHARE).then(|| {
+        let unsent = (self.unexpected_unsent_share() > MAX_UNSENT_SHARE).then(|| {
             let noun = if self.flows.is_empty() { "requests" } else { "passes" };
             let sent = format_integer(self.arrivals().saturating_sub(self.traffic.unsent));
             format!("only {sent} of {} scheduled {noun} were sent", format_integer(self.arrivals()))
+        });
+        unsent.or_else(|| {
+            self.is_shrunk_by_machine().then(|| "the load was smaller than planned".into())
         })
+    }
+
+    /// Whether the limits of the machine that sent the load have shrunk it, without a planned overload.
+    pub fn is_shrunk_by_machine(&self) -> bool {
+        self.traffic.limited_by_machine && !self.overloads_on_purpose()
+    }
+
+    fn overloads_on_purpose(&self) -> bool {
+        self.capacity.is_some() || !self.faults.is_empty()
     }
 
     /// The share of the arrivals that were not sent whole. 0 for capacity searches and with faults,
     /// which overload a cluster on purpose.
     pub fn unexpected_unsent_share(&self) -> f64 {
-        let is_expected = self.capacity.is_some() || !self.faults.is_empty();
-        if is_expected { 0.0 } else { self.traffic.unsent as f64 / self.arrivals().max(1) as f64 }
+        if self.overloads_on_purpose() {
+            0.0
+        } else {
+            self.traffic.unsent as f64 / self.arrivals().max(1) as f64
+        }
     }
 
     /// Each is a lone request, or a pass, which ends with its first unsent request.

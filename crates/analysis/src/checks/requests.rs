@@ -340,7 +340,8 @@ pub(super) fn evaluate_load_completed(file: &RunFile) -> StatusAndDetail {
         RunEndReason::Completed => match file.describe_unsent_load() {
             Some(unsent) => {
                 let is_most = are_most_requests(file.unexpected_unsent_share());
-                let status = if is_most { NotChecked } else { Inconclusive };
+                let status =
+                    if is_most || file.is_shrunk_by_machine() { NotChecked } else { Inconclusive };
                 (status, format!("{unsent}: {}", file.traffic.unsent_cause))
             }
             None => (Passed, describe_complete_load(file).into()),

@@ -62,7 +62,14 @@ fn load_completed_check(file: &ExperimentFile, view: &ExperimentView) -> Check {
             (NotChecked, format!("{pairs}, but {withheld}"))
         }
         (_, Some(RunEndReason::Completed)) => match describe_unsent_load(view) {
-            Some(unsent) => (Inconclusive, format!("{pairs}, but {unsent}")),
+            Some(unsent) => {
+                let mut runs = view.variants.iter().filter_map(|variant| variant.run.as_ref());
+                let is_shrunk = runs.any(|run| run.file.is_shrunk_by_machine());
+                (
+                    if is_shrunk { NotChecked } else { Inconclusive },
+                    format!("{pairs}, but {unsent}"),
+                )
+            }
             None => (Passed, pairs),
         },
         (_, Some(RunEndReason::Stopped)) => (Inconclusive, format!("stopped after {pairs}")),

@@ -14,6 +14,7 @@ use super::HealthInput;
 use super::finding::{
     DelayPercentiles, Finding, MAX_FRACTION_OF_BROWSER_RATE, MAX_PROXY_CONNECTIONS,
 };
+use crate::connection_limit::MAX_WAITING_CLIENT_FRACTION;
 
 /// A client-side delay is significant if its p50 exceeds this fraction of the service p50.
 const MAX_DELAY_FRACTION_OF_P50: f64 = 0.1;
@@ -140,9 +141,6 @@ pub(super) fn find_cpu_pressure(input: &HealthInput) -> Option<Finding<'static>>
         .then_some(Finding::CpuPressure(share))
 }
 
-/// If a larger fraction of the clients waits for a connection, the connection limit is the
-/// bottleneck, not the cluster.
-const MAX_WAITING_CLIENT_FRACTION: f64 = 0.05;
 /// In the open model, the achieved rate may fall short of the offered rate by this fraction.
 const MAX_RATE_SHORTFALL: f64 = 0.01;
 /// Pauses get a hint if they last at least the measured time divided by this number.

@@ -28,10 +28,11 @@ use fwit_run_file::server_metrics::{NodeMetricSeries, ServerMetrics};
 use fwit_run_file::slowest::SlowRequest;
 use fwit_run_file::timeline::TimelineEvent;
 use fwit_run_file::traffic::TrafficCounts;
+use fwit_run_file::unsent_load::MAX_UNSENT_SHARE;
 use fwit_stats::slowest::SlowRequestRecord;
 
 use super::RunReporter;
-use crate::connection_limit::ConnectionLimit;
+use crate::connection_limit::{ConnectionLimit, MAX_WAITING_CLIENT_FRACTION};
 use crate::littles_law;
 
 impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
@@ -286,10 +287,30 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let never_issued = traffic.scheduled.saturating_sub(recorder.issued_count());
         let without_resources = traffic.unsent.min(traffic.scheduled);
         traffic.unsent = never_issued + without_resources;
+
+        let limits = shared.transport.concurrency_limits();
+        let limit = ConnectionLimit::find(&shared.plan, limits);
+        let (limit_name, remedy) = (limit.name(), limit.remedy());
+        let waiting = recorder.mean_waiting(now);
+        // Far below the limit, requests have waited for something else.
+        let has_waited_for_files = limit == ConnectionLimit::OpenFiles
+            && waiting > 0.0
+            && 2.0 * (recorder.mean_in_flight(now) + waiting) >= f64::from(limits.total);
+        if is_closed
+            && has_waited_for_files
+            && waiting > MAX_WAITING_CLIENT_FRACTION * recorder.mean_active_clients(now)
+        {
+            traffic.limited_by_machine = true;
+            traffic.unsent_cause =
+                format!("clients waited because of {limit_name}. {remedy}, or use fewer clients");
+            return traffic;
+        }
         if traffic.unsent == 0 {
             return traffic;
         }
-        let waiting = recorder.mean_waiting(now);
+        let lacking = if has_waited_for_files { traffic.unsent } else { without_resources };
+        let arrivals = traffic.scheduled.saturating_sub(traffic.scheduled_later);
+        traffic.limited_by_machine = lacking as f64 > MAX_UNSENT_SHARE * arrivals as f64;
         traffic.unsent_cause =
             match shared.recording.resource_errors().iter().max_by_key(|(_, count)| **count) {
                 Some((reason, _)) if without_resources >= never_issued => reason.clone(),
@@ -303,10 +324,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                     "the others waited for a free client".into()
                 }
                 _ if waiting > 0.0 => {
-                    let limit =
-                        ConnectionLimit::find(&shared.plan, shared.transport.concurrency_limits());
-                    let (limit, remedy) = (limit.name(), limit.remedy());
-                    format!("the others waited because of {limit}. {remedy}, or lower the rate")
+                    format!(
+                        "the others waited because of {limit_name}. {remedy}, or lower the rate"
+                    )
                 }
                 _ => "the others waited for a leader, or in a full queue".into(),
             };
