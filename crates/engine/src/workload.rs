@@ -6,6 +6,7 @@ pub mod cleanup;
 pub(crate) mod client_keys;
 pub(crate) mod key_owners;
 pub mod labels;
+pub(crate) mod missing_routes;
 pub(crate) mod pass;
 pub(crate) mod pass_cursor;
 pub mod remains;

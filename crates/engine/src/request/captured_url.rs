@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 
 use fwit_plan::plan::{BaseUrl, ClusterConfig};
-use fwit_plan::protocol::{Operation, ProtocolRequest, RequestHeaders};
+use fwit_plan::protocol::{DynamicValues, Operation, ProtocolRequest, RequestHeaders};
 use fwit_plan::secret::{ForeignText, Redactor, is_secret_header};
-use fwit_plan::url_parts::UrlParts;
+use fwit_plan::url_parts::{UrlParts, resolve_path, split_origin_and_path};
 
 /// The request's path then begins at an origin, and not at the base URL of a node.
 #[derive(Debug)]
@@ -47,8 +47,18 @@ impl UrlTarget {
     pub fn take_from(
         http: &mut ProtocolRequest<'_>,
         operation: &Operation,
+        values: &dyn DynamicValues,
         cluster: &ClusterConfig,
     ) -> UrlTarget {
+        let base = || values.named_value(operation.url_name()?)?.base_url;
+        if is_relative_path_or_query(&http.path)
+            && let Some(base) = base()
+        {
+            let (origin, path) = split_origin_and_path(&base)
+                .filter(|_| !base.starts_with('/'))
+                .unwrap_or(("", &base));
+            http.path = format!("{origin}{}", resolve_path(path, &http.path)).into();
+        }
         let (target, path) = UrlTarget::resolve(&http.path, cluster);
         http.path = path.into();
         if !target.is_node() {
@@ -94,15 +104,20 @@ impl UrlTarget {
     pub fn describe_refusal(&self, operation: &Operation, redactor: &Redactor) -> String {
         let name = operation.url_name().unwrap_or_default();
         let UrlTarget::Untrusted(origin) = self else {
-            return format!(
-                "not sent, because ${{{name}}} is neither an HTTP URL nor a path that begins with /"
-            );
+            return format!("not sent, because ${{{name}}} is neither an HTTP URL nor a path");
         };
         let origin = redactor.redact(origin);
         format!(
             "not sent, because ${{{name}}} leads to {origin}, which is no node. To allow it, add --trust {origin}"
         )
     }
+}
+
+/// An empty reference, or a fragment, would be the URL of its own response. It is more likely a missing
+/// value, and a delete must not go to the collection for it.
+pub(super) fn is_relative_path_or_query(text: &str) -> bool {
+    let first_segment = text.split(['/', '?', '#']).next().unwrap_or_default();
+    text.starts_with('?') || !first_segment.is_empty() && !first_segment.contains(':')
 }
 
 /// Behind a proxy, nodes differ only in a prefix of the path. All names of this machine are one host.

@@ -304,10 +304,9 @@ impl<'a> OperationRequest<'a> {
         mut http: ProtocolRequest<'a>,
         values: Option<Box<RequestValues<'a>>>,
     ) -> Self {
-        let url_target = values
-            .as_ref()
-            .filter(|_| operation.url_name().is_some())
-            .map(|values| Box::new(UrlTarget::take_from(&mut http, operation, values.cluster())));
+        let url_target = values.as_ref().filter(|_| operation.url_name().is_some()).map(|values| {
+            Box::new(UrlTarget::take_from(&mut http, operation, &**values, values.cluster()))
+        });
         OperationRequest {
             operation,
             identity,

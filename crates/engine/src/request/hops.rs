@@ -10,6 +10,7 @@ use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::{NetworkTiming, RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 
+use super::captured_url::{UrlTarget, is_relative_path_or_query};
 use super::error_message::{failing_rule_message, failure_message, protocol_mismatch_message};
 use super::exchange::{Exchange, Hop, HopObserver, MAX_REDIRECTS, MovedRequest, OperationRequest};
 use super::last_response::{LastResponse, Mismatch};
@@ -155,9 +156,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             exchange.sent = hop.sent;
         }
 
+        self.add_base_urls(request, moved.as_deref(), &mut exchange);
         let has_changed_method =
             moved.is_some_and(|moved| moved.http.method != request.http.method);
         self.interpret_last_response(request, has_changed_method, &mut exchange);
+        self.session.missing_routes.record_response(operation, exchange.status(), exchange.outcome);
         if let Some(delete) = &delete {
             deleted.borrow_mut().end_delete(delete, exchange.proven_outcome());
         }
@@ -165,7 +168,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Whether a response is “not found” or “conflict” without a reason that makes it no error: a
-    /// rule of the plan, a key that fwit has generated, or a record that the run has deleted.
+    /// rule of the plan, a key that fwit has generated and can write, or a record that the run has deleted.
     pub(crate) fn is_unexpected_miss(
         &self,
         request: &OperationRequest<'_>,
@@ -173,7 +176,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> bool {
         let operation = request.operation;
         matches!(exchange.outcome, RequestOutcome::NotFound | RequestOutcome::Conflict)
-            && !operation.has_generated_key
+            && (!operation.has_generated_key || self.session.missing_routes.affects(operation))
             && !exchange
                 .reply()
                 .is_some_and(|reply| operation.has_rule_for(&reply.as_protocol_response()))
@@ -195,6 +198,48 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         );
         let target = redirect_target_label(location, &self.node_url(exchange.node));
         exchange.record_followed_redirect(target.into(), page);
+    }
+
+    /// Gives each captured relative URL the URL of its response. `moved` is the last hop, if a
+    /// redirect was followed.
+    fn add_base_urls(
+        &self,
+        request: &OperationRequest<'_>,
+        moved: Option<&MovedRequest>,
+        exchange: &mut Exchange,
+    ) {
+        let (Ok(captured), Ok(Some(reply))) = (&mut exchange.captured, &exchange.response) else {
+            return;
+        };
+        for (name, value) in &mut captured.values {
+            let is_url = || self.protocol.operations().iter().any(|it| it.url_name() == Some(name));
+            if !is_relative_path_or_query(&value.text) || !is_url() {
+                continue;
+            }
+            let is_of_redirect = |moved: &&MovedRequest| {
+                moved.headers.unmasked().iter().any(|(_, text)| *text == value.text)
+            };
+            let last_path = match moved {
+                Some(moved) => {
+                    Some(moved).filter(|it| !is_of_redirect(it)).map(|it| &*it.http.path)
+                }
+                None => reply
+                    .final_url
+                    .as_ref()
+                    .and_then(|url| Some(split_origin_and_path(url.unmasked())?.1)),
+            };
+            let node = self.plan.cluster.nodes.get(usize::from(exchange.node));
+            let (origin, prefix) = match request.url_target.as_deref() {
+                Some(UrlTarget::Trusted(origin)) => (origin.as_str(), ""),
+                Some(_) => ("", ""),
+                None => ("", node.map_or("", |node| node.url.path())),
+            };
+            let base = match last_path {
+                Some(path) => [origin, path].concat(),
+                None => [origin, prefix, &request.http.path].concat(),
+            };
+            value.base_url = Some(base.into());
+        }
     }
 
     fn node_url(&self, node: u16) -> String {

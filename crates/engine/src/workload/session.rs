@@ -16,6 +16,7 @@ use fwit_run_file::workload::LoginResult;
 use fwit_stats::random::RandomStream;
 
 use super::captured_values::CapturedValues;
+use super::missing_routes::MissingRoutes;
 use super::value_seeds::ValueSeeds;
 use crate::identity::login_pages::LoginPages;
 use crate::identity::secrets::SessionSecrets;
@@ -53,6 +54,7 @@ pub struct WorkloadSession {
     /// A write that ends on one of them was not taken to its result.
     pub(crate) pages_of_reads: RefCell<RecentPages>,
     pub(crate) login_pages: LoginPages,
+    pub(crate) missing_routes: MissingRoutes,
     /// Set for a trial, which reports all its writes.
     journal: RefCell<Option<WriteJournal>>,
     pub(crate) preloaded: PreloadedKeys,
@@ -108,6 +110,7 @@ impl WorkloadSession {
             followed_in_browser: FollowedOperations::default(),
             pages_of_reads: RefCell::default(),
             login_pages: LoginPages::default(),
+            missing_routes: MissingRoutes::default(),
             journal: RefCell::default(),
             preloaded: PreloadedKeys::default(),
             created: RefCell::default(),

@@ -146,6 +146,7 @@ impl<'a> CaptureSource<'a> {
                 return Some(vec![ValueText {
                     text: self.body.text()?.trim().trim_matches('"').into(),
                     is_json,
+                    base_url: None,
                 }]);
             }
             CaptureSpec::Pointer(pointer) => return self.find_in_json(pointer),
@@ -176,10 +177,11 @@ impl<'a> CaptureSource<'a> {
             values = steps.find_all(exact);
         }
         let found = Vec::from_iter(
-            values
-                .into_iter()
-                .map(text_of_value)
-                .map(|(text, is_json)| ValueText { text: text.into(), is_json }),
+            values.into_iter().map(text_of_value).map(|(text, is_json)| ValueText {
+                text: text.into(),
+                is_json,
+                base_url: None,
+            }),
         );
         let list = pointer.split_once("/*").and_then(|(list, _)| json.pointer(list)?.as_array());
         (!found.is_empty() || list.is_some_and(Vec::is_empty)).then_some(found)

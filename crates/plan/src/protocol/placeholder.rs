@@ -90,11 +90,13 @@ pub struct ValueText {
     pub text: String,
     /// Whether the text is JSON, such as a number or a list, which a JSON body has without quotes.
     pub is_json: bool,
+    /// For a relative URL, the URL of its response. That is only a path if a node has sent it.
+    pub base_url: Option<Box<str>>,
 }
 
 impl From<String> for ValueText {
     fn from(text: String) -> ValueText {
-        ValueText { text, is_json: false }
+        ValueText { text, is_json: false, base_url: None }
     }
 }
 

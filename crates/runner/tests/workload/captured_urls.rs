@@ -70,3 +70,33 @@ fn the_location_of_a_new_record_is_read_and_deleted() {
     let server = api.state();
     assert_eq!((server.items.len(), server.requests_to("GET", "/items/").len()), (0, 10));
 }
+
+#[test]
+fn a_relative_url_leads_from_the_url_of_its_response() {
+    let scenario = Scenario::from_short_form(
+        "load: {clients: 1, passes: 1}\nsteps:
+  - {get: '/api/jobs?page=1', capture: {url: /url}}
+  - {get: '${url}', headers: {Text: '${url}'}}",
+    );
+    for (link, is_moved, expected) in [
+        ("jobs/7", false, Some("/api/jobs/7")),
+        ("?page=2", false, Some("/api/jobs?page=2")),
+        ("../a?b=c:d#e", false, Some("/a?b=c:d")),
+        ("7", true, Some("/new/7")),
+        ("", false, None),
+        ("#top", false, None),
+        ("mailto:a", false, None),
+    ] {
+        let api = RestApi::default();
+        api.respond_instead(move |request, _| match request.path.as_str() {
+            "/api/jobs?page=1" if is_moved => Some((302, json!({ "location": "/new/list" }))),
+            _ => Some((200, json!({ "url": link }))),
+        });
+        scenario.run(&api).unwrap();
+        let server = api.state();
+        let mut second = server.requests_to("GET", "/").into_iter().filter_map(|request| {
+            Some((request.path.as_str(), request.headers.get("text")?.as_str()))
+        });
+        assert_eq!(second.next(), expected.map(|path| (path, link)), "{link}");
+    }
+}

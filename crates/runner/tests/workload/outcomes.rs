@@ -36,6 +36,30 @@ fn not_found_is_an_error_unless_a_rule_or_a_generated_key_explains_it() {
 }
 
 #[test]
+fn not_found_is_an_error_once_the_write_of_those_keys_has_no_route() {
+    let api = RestApi::default();
+    api.respond_instead(|request, _| {
+        let is_stored = request.method == "PUT" && request.path.starts_with("/values");
+        Some((if is_stored { 200 } else { 404 }, json!({})))
+    });
+    let blobs = json!({ "pool": "blobs" });
+    let mut scenario = Scenario::with_operations(&json!([
+        operation("put", "any", "PUT /values/${key}", &json!({ "pool": "values" })),
+        operation("get", "known", "GET /values/${key}", &json!({ "pool": "values" })),
+        operation("put_blob", "fresh", "PUT /blobs/${key}", &blobs),
+        operation("get_blob", "known", "GET /blobs/${key}", &blobs),
+    ]));
+    scenario.plan["load"]["entities"] = json!(1);
+    let totals = scenario.run(&api).unwrap().totals;
+    let server = api.state();
+    let blob_requests = server.requests.iter().filter(|request| request.path.starts_with("/blobs"));
+    let early_reads = blob_requests.take_while(|request| request.method == "GET").count() as u64;
+    assert_eq!(totals["get_blob"].not_found, early_reads);
+    assert!(totals["get_blob"].rejected > 0 && totals["get"].not_found > 0, "{totals:?}");
+    assert_eq!(totals["get"].errors(), 0);
+}
+
+#[test]
 fn built_in_operations_keep_their_not_found() {
     for name in fwit_plan::protocol::BUILT_IN_PROTOCOLS {
         let protocol = fwit_plan::protocol::built_in_protocol(name).unwrap();
