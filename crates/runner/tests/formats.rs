@@ -1,6 +1,9 @@
 //! Every version of every format can be read. There is one original file for each.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+use fwit_analysis::run::intervals::regression::{
+    RunWithView, evaluate_baseline_rules, parse_baseline_rule,
+};
 use fwit_analysis::run::link::decode_run_link;
 use fwit_analysis::run::view::Percentile;
 use fwit_analysis::{experiment, run};
@@ -309,7 +312,7 @@ fn files_and_links_of_29_december_open_completely() {
 
 #[test]
 fn the_latest_results_open() {
-    for bytes in [fixture!("run-4.json.gz"), fixture!("run-5.json.gz")] {
+    for bytes in [fixture!("run-4.json.gz"), fixture!("run-5.json.gz"), fixture!("run-6.json.gz")] {
         let (file, view) = run::read_run_with_view(bytes).unwrap();
         assert!(file.version == 6 && view.total.successes() > 0);
         assert!(file.checks.iter().any(|check| check.name == "requests succeed"));
@@ -318,6 +321,22 @@ fn the_latest_results_open() {
         let (file, view) = experiment::read_and_analyze_experiment(bytes).unwrap();
         assert_eq!((file.version, view.pairs_used), (7, 4));
     }
+}
+
+/// Both are runs of one plan, whose jobs take 300 ms.
+#[test]
+fn the_single_tries_of_an_older_run_are_not_taken_for_whole_waits() {
+    let [old, new] = [fixture!("run-5-polling.json.gz"), fixture!("run-6.json.gz")]
+        .map(|bytes| run::read_run_with_view(bytes).unwrap());
+    let threshold =
+        fwit_plan::plan::threshold::parse_threshold("wait.p50 > 300ms", &["wait"]).unwrap();
+    for ((file, view), counts_each_try) in [(&old, true), (&new, false)] {
+        assert_eq!(file.counts_each_try_of("wait"), counts_each_try);
+        assert_eq!(run::threshold::evaluate_threshold(&threshold, view.into()).pass, Some(true));
+    }
+    let rule = parse_baseline_rule("wait.p50 +50%", &["wait"]).unwrap();
+    let [baseline, run] = [&old, &new].map(|(file, view)| RunWithView { file, view });
+    assert!(evaluate_baseline_rules(&[rule], baseline, run)[0].detail.contains("Record it again"));
 }
 
 #[test]

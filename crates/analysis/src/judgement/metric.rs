@@ -287,6 +287,8 @@ impl Metric {
                 cluster: run.by_kind.iter().find(|(known, _)| known == kind)?.1,
                 ..StatsRow::default()
             }),
+            // Its figures can't be compared with those of a step that counts once.
+            Scope::Operation(op) if run.file.counts_each_try_of(op) => None,
             Scope::Operation(op) => of_row(run.row(Some(op))?),
         };
         found.filter(|found| found.value.is_finite())
