@@ -344,8 +344,8 @@ fn columns_to_objects(mut fields: Map<String, Value>, rows: usize) -> Value {
     Value::Array(list.into_iter().map(Value::Object).collect())
 }
 
-/// Each takes about ten characters of a link.
-const MAX_EXACT_CENSORED_VALUES: usize = 300;
+/// Enough for the timeouts, which weigh most in a mean. Each adds a cell to every histogram.
+const MAX_EXACT_CENSORED_VALUES: usize = 20;
 
 /// The latencies that tables show get their own cells. `histograms` are those of the run's
 /// `latency`, followed by those of `censored`.
@@ -371,12 +371,14 @@ pub(super) fn choose_cell_boundaries(
         .flat_map(|(_, summary)| summary.at_us)
         .for_each(|us| ends.add_own_cell_for(us));
     view.reads_by_node.iter().for_each(|reads| ends.add_own_cell_for(reads.at_us[0]));
-    // A file has no exact mean of its censored latencies, so these stay exact unless they are many.
-    let censored = histograms.iter().skip(run.latency.len()).flat_map(Histogram::iter_recorded);
+    // A file has no exact mean of its censored latencies, so the longest ones stay exact.
+    let censored = run.censored.iter().zip(histograms.iter().skip(run.latency.len()));
+    let censored =
+        censored.filter(|(entry, _)| matches!(entry.measure, Measure::Cluster | Measure::Response));
+    let censored = censored.flat_map(|(_, histogram)| histogram.iter_recorded());
     let censored = BTreeSet::from_iter(censored.map(|bucket| bucket.value_iterated_to()));
-    if censored.len() <= MAX_EXACT_CENSORED_VALUES {
-        censored.into_iter().for_each(|us| ends.add_own_cell_for(us));
-    }
+    let longest = censored.into_iter().rev().take(MAX_EXACT_CENSORED_VALUES);
+    longest.for_each(|us| ends.add_own_cell_for(us));
     ends
 }
 
