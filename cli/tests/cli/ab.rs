@@ -20,7 +20,7 @@ fn ab_command(folder: &Path, args: &[&str]) -> Command {
         "format": "fwit-plan", "name": "ab",
         "cluster": { "dialect": "insi", "nodes": [{ "name": "n1", "url": "http://192.0.2.1:1" }] },
         "load": { "entities": 4, "think_ms": 5, "warmup_s": 1, "duration_s": 2 },
-        "mix": { "get": 1 },
+        "mix": { "get": 9, "set": 1 },
         "subscribers": 0,
     });
     fs::write(folder.join("plan.json"), plan.to_string()).unwrap();

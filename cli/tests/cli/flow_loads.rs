@@ -83,7 +83,7 @@ fn comparisons_and_sweeps_send_every_flow() {
     fs::write(folder.path().join("experiment.json"), experiment.to_string()).unwrap();
     let periods = "--pairs 2 --period 2";
     for (line, server, expected) in [
-        ("run plan.yaml -z 1s --vary flows.watch.clients=1,3 --details".into(), &api, "each try"),
+        ("run plan.yaml -z 1s --vary flows.watch.clients=1,3 --details".into(), &api, "watch"),
         (format!("ab plan.yaml --a-nodes {url} --b-nodes {other_url} {periods}"), &other, "B"),
         (format!("experiment experiment.json --native {periods}"), &api, "many"),
     ] {

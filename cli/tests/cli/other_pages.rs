@@ -226,7 +226,7 @@ fn a_node_that_always_fails_is_named_by_the_run_and_the_trial() {
 }
 
 #[test]
-fn a_trial_reports_its_extra_writes_and_what_remains() {
+fn a_trial_creates_once_and_reports_what_remains() {
     let api = RestApi::default();
     let request = |method: &str, path: &str| json!({ "method": method, "path": path });
     let mut create = json!({ "name": "create", "kind": "write", "key": "fresh", "pool": "items", "key_from": { "pointer": "/id" }, "request": request("POST", "/items") });
@@ -250,11 +250,7 @@ fn a_trial_reports_its_extra_writes_and_what_remains() {
     fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
     let printed = run_line(folder.path(), "run plan.json --trial");
     let state = api.state();
-    let extra = format!("{} requests of “create”", state.requests_to("POST", "/items").len() - 1);
-    let ids = Vec::from_iter(state.items.keys().map(String::as_str)).join(", ");
-    let remaining = format!("Left behind: {} records of “create”: {ids}.", state.items.len());
-    assert!(
-        [&extra, &remaining, "always_creates"].iter().all(|part| printed.text.contains(part)),
-        "{extra} {remaining} {printed:?}"
-    );
+    assert_eq!(state.requests.iter().filter(|request| request.method != "GET").count(), 1);
+    let expected = ["Left behind: 1 record of “create”: 100.", "always_creates"];
+    assert!(expected.iter().all(|part| printed.text.contains(part)), "{printed:?}");
 }

@@ -75,7 +75,7 @@ fn parts_have_their_own_clients_rows_and_records_and_add_up_to_the_servers_log()
         "teardown": [{ "request": request("DELETE", "/spaces/${run}") }],
         "client_setup": [{ "request": request("POST", "/hello/${client}/${users.name}") }],
         "operations": [
-            { "name": "create", "kind": "write", "key": "fresh", "pool": "items", "key_from": { "pointer": "/id" }, "request": create },
+            { "name": "create", "kind": "write", "key": "fresh", "pool": "items", "key_from": { "pointer": "/id" }, "always_creates": true, "request": create },
             { "name": "delete", "kind": "write", "key": "forget", "pool": "items", "request": request("DELETE", "/items/${key}") },
             { "name": "look", "kind": "read", "key": "any", "request": request("GET", "/look/${key}/${run}") },
         ],
@@ -104,10 +104,10 @@ fn parts_have_their_own_clients_rows_and_records_and_add_up_to_the_servers_log()
     let server = api.state();
     let looks = server.requests_to("GET", "/look/");
     let creates = server.requests_to("POST", "/items");
-    // In each part, the check for upserts repeats a create with its row. Other rows are used once.
+    // Each row is used once.
     let word = |create: &&ApiRequest| create.json()["text"].as_str().unwrap()[37..].to_owned();
     let words = BTreeSet::from_iter(creates.iter().map(word));
-    assert_eq!((looks.len() + words.len(), creates.len()), (200, words.len() + 3));
+    assert_eq!((looks.len() + words.len(), creates.len()), (200, words.len()));
     assert_eq!(run["totals"]["look"]["issued"], looks.len());
     assert_eq!(run["totals"]["create"]["issued"], words.len());
     assert!(server.items.is_empty() && run["cleanup"]["deleted"] == creates.len());
@@ -124,8 +124,8 @@ fn parts_have_their_own_clients_rows_and_records_and_add_up_to_the_servers_log()
     let keys = BTreeSet::from_iter(keys_and_runs.iter().map(|path| path.split('/').nth(2)));
     assert!(keys.len() == keys_and_runs.len() && keys.len() > 4, "{keys_and_runs:?}");
     let log = fs::read_to_string(folder.path().join("3.csv")).unwrap();
-    let clients =
-        BTreeSet::from_iter(log.lines().skip(1).map(|row| row.split(',').nth(1).unwrap()));
+    let of_load = log.lines().filter(|row| row.ends_with(",load"));
+    let clients = BTreeSet::from_iter(of_load.map(|row| row.split(',').nth(1).unwrap()));
     assert!(clients.is_subset(&["5", "6"].into()), "{clients:?}");
 }
 

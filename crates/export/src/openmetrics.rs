@@ -340,7 +340,7 @@ const LATENCY_GIVEN_UP: MetricFamily = MetricFamily {
     name: "fwit_latency_given_up",
     kind: MetricKind::Counter,
     labels: &["op", "node", "measure"],
-    help: "Timeouts, which are in no histogram.",
+    help: "Requests that failed or were cut off, which are in no histogram.",
 };
 
 const RESPONSE_PART_SECONDS: MetricFamily = MetricFamily {

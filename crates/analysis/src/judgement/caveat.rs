@@ -192,7 +192,7 @@ impl Cause {
             Cause::LeftoverKeys => "test keys were not deleted",
             Cause::OtherResponses => "different responses",
             Cause::UselessResponses => "useless responses",
-            Cause::Errors => "latencies leave out errors other than timeouts",
+            Cause::Errors => "latencies leave out fast errors",
             Cause::FailuresInLatency => "latencies include errors",
             Cause::Timing => "timing may be inaccurate",
             Cause::Clocks => "different clocks",

@@ -64,7 +64,7 @@ pub fn build_step_rows(file: &RunFile, by_op: &[StatsRow]) -> Vec<Vec<StatsRow>>
 
 pub(super) fn build_step_row(times: &StepTimes) -> StatsRow {
     // Without a success or a timeout, the step may only have been refused.
-    let has_latency = times.durations.count() + times.timed_out.count() > 0;
+    let has_latency = times.durations.count() > 0 || times.timed_out.count() > 0;
     let bounds = [&times.timed_out, &times.unsuccessful].into_iter().filter(|_| has_latency);
     let bounds = EncodedHistogram::sum_histograms(bounds);
     let time =

@@ -254,7 +254,7 @@ sample.first_node = i as u16 % 2;
                 responses += sample.response_time().0;
                 due_answers += 1;
             }
-            cut += u64::from(due && matches!(sample.outcome, RequestOutcome::Timeout | RequestOutcome::Aborted));
+            cut += u64::from(due && !sample.outcome.is_success());
         }
         r.expire_pending_timings(Micros::MAX);
         for window in [RunPhase::Warmup, RunPhase::Measured] {
@@ -264,18 +264,19 @@ sample.first_node = i as u16 % 2;
             }
         }
         let successes = r.counts_in_window(RunPhase::Measured).successes();
-        // Service times count by time of issue; waits and response times count by due time. For
-        // requests without a response, the wait is known exactly, and the response time has a lower
-        // bound.
+        // Service times count by time of issue; waits and response times count by due time. Requests
+        // that did not succeed have only lower bounds.
         for (measure, expected) in [
             (Measure::Service, successes),
             (Measure::Cluster, successes),
-            (Measure::Wait, due_answers + cut),
+            (Measure::Wait, due_answers),
             (Measure::Response, due_answers),
         ] {
             prop_assert_eq!(latency_histogram(&r, measure).len(), expected, "{:?}", measure);
         }
-        prop_assert_eq!(r.measurements().censored_histogram(Measure::Response, &|_, _| true).len(), cut);
+        if successes > 0 {
+            prop_assert_eq!(r.measurements().censored_histogram(Measure::Response, &|_, _| true).len(), cut);
+        }
         let parts = r.measurements().total_latency_breakdown(&|_, _| true);
         prop_assert_eq!(parts.successes, due_answers);
         let sum = parts.wait_us + parts.redirect_us + parts.browser_us + parts.service_us + parts.page_us;

@@ -308,6 +308,8 @@ fn cleanup_deletes_what_failed_and_unfinished_passes_created() {
         let mut scenario = shop_scenario();
         add_delete(&mut scenario, "DELETE /orders/${order}");
         scenario.protocol()["flows"]["buy"][1] = json!({ "do": "order", "think": "300ms" });
+        // An exact count has no second create.
+        scenario.protocol()["operations"][1]["always_creates"] = json!(!load["requests"].is_null());
         (scenario.plan["load"], scenario.plan["cleanup"]) = (load.clone(), json!(true));
         api.state().items.insert("existing".into(), Value::Null);
         let file = scenario.run(&api).unwrap();

@@ -218,8 +218,10 @@ fn check_combination(source: Source, path: Path, form: usize, server: Server) {
     for is_trial in [false, true] {
         let api = start_server(server);
         // A trial sends no second create.
-        let is_own =
-            is_own && !(is_trial && source == Source::Create && server == Server::Status200);
+        let is_in_setup = matches!(path, Path::Teardown | Path::ClientTeardown);
+        let has_status_201 = source == Source::Create && server != Server::Status200;
+        let lacks_evidence = !has_status_201 && !is_in_setup;
+        let is_own = is_own && !(is_trial && lacks_evidence);
         let output = match is_trial {
             true => format!("{:?}", scenario.trial(&api)),
             false => {

@@ -103,7 +103,7 @@ fn sessions_order_and_counts_match_the_servers_log() {
             requests.sort_by_key(|request| request.at);
             let finishing: u64 = file.traffic.added.iter().map(|added| added.sent).sum();
             let later = requests.split_off(requests.len() - finishing as usize);
-            assert!(later[0].at.since(requests[0].at).as_secs() > warmup_s + 57.0);
+            assert!(later.iter().all(|it| it.at.since(requests[0].at).as_secs() > warmup_s + 57.0));
             assert_sessions(&requests, jars);
 
             // With random arrivals, the load begins a moment before its first request.

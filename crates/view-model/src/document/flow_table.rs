@@ -72,7 +72,9 @@ fn describe_counting(run: &RunView) -> String {
     }
     sentences.push("Times leave out pauses. A pass includes waits in the load generator.".into());
     if run.file.flows.iter().flat_map(|flow| &flow.steps).any(|step| step.tries.is_some()) {
-        sentences.push("A step with tries lasts until its expected response.".into());
+        sentences.push(
+            "A step with tries is one request, which lasts until its expected response.".into(),
+        );
     }
     let cut_off = run.file.flows.iter().map(|flow| flow.cut_off).fold(0, u64::saturating_add);
     // Otherwise its warning says why they have ended.

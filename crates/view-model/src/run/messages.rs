@@ -129,7 +129,9 @@ pub fn describe_writes(plans: &[&Plan]) -> Option<String> {
         creates.filter_map(|it| plan.cluster.protocol.source_file().find_operation(&it.name))
     });
     if let Some(creates) = list_requests(repeated.map(|create| &create.request)) {
-        line += &format!(" To detect an upsert, a load may add a second create: {creates}.");
+        line += &format!(
+            " To detect an upsert, a load may add a second create, unless it has “always_creates”: {creates}."
+        );
     }
     if let Some(deletes) = list_requests(plans.iter().flat_map(|plan| plan.deletes_of_cleanup())) {
         line += &format!(" The cleanup sends {deletes}.");

@@ -400,6 +400,8 @@ pub(crate) struct RemainingData {
     /// A user's own protocol may write anything, while the built-in ones write fwit's own keys.
     is_of_custom_protocol: bool,
     can_clean_up: bool,
+    /// Whether the result already counts some of it.
+    is_counted: bool,
 }
 
 impl RemainingData {
@@ -424,16 +426,18 @@ impl RemainingData {
         let is_write = |row: &StatsRow| writes.iter().any(|op| Some(&op.name) == row.op.as_ref());
         let has_written = run.by_op.iter().any(|row| row.issued > 0 && is_write(row));
         (has_written || plan.keys.preload && run.file.cleanup.is_none()).then_some(RemainingData {
+            is_counted: run.file.cleanup.as_ref().is_some_and(|it| !it.left_behind.is_empty()),
             is_of_custom_protocol: protocol.name() == CUSTOM_PROTOCOL,
             can_clean_up: writes.iter().any(|op| matches!(op.cleanup, CleanupRule::DeleteWith(_))),
         })
     }
 
     pub fn describe(&self) -> String {
-        let data = if self.is_of_custom_protocol {
-            "May be left behind: whatever the writes created or changed"
-        } else {
-            "Left behind: the written keys, which have “stress-” in their names"
+        let data = match (self.is_of_custom_protocol, self.is_counted) {
+            (true, true) => "The writes may have created or changed more",
+            (true, false) => "May be left behind: whatever the writes created or changed",
+            (false, true) => "The keys have “stress-” in their names",
+            (false, false) => "Left behind: the written keys, which have “stress-” in their names",
         };
         let advice =
             if self.can_clean_up { " With --cleanup, a run deletes what it created." } else { "" };
