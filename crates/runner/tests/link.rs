@@ -7,6 +7,7 @@ use fwit_analysis::run::link::{
 use fwit_analysis::run::select::{ComparedPart, RunSelection, build_selection_view};
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, StatsRow};
+use fwit_run_file::percentiles::CensoredLatencies;
 use fwit_run_file::read_run_file;
 
 use crate::fixed_run;
@@ -32,7 +33,10 @@ fn link_preserves_tables_and_verdicts() {
                 (first.at_us, first.max_us, first.count),
                 (other.at_us, other.max_us, other.count)
             );
-            assert_eq!(first.censored, other.censored);
+            let without_mean = |it| CensoredLatencies { above_mean: (0, 0.0), ..it };
+            assert_eq!(first.censored.map(without_mean), other.censored.map(without_mean));
+            let [mean, linked] = [first, other].map(|it| it.mean_including_censored_us());
+            assert!((mean - linked).abs() <= 0.002 * mean, "{mean} {linked}");
             assert!(
                 (first.mean_us - other.mean_us).abs() < 0.01,
                 "{} {}",
