@@ -30,6 +30,7 @@ mod import_progress;
 mod intervals;
 mod labels;
 mod latest;
+mod leftover_keys;
 mod library;
 mod live;
 mod live_cluster;
@@ -55,6 +56,7 @@ mod simulated_example;
 mod stage;
 mod state;
 mod trend;
+mod unproven_create;
 mod watch;
 mod whole_comparison;
 

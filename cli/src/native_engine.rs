@@ -23,12 +23,14 @@ use axum::response::IntoResponse as _;
 use fwit_native_transport::transport::NativeTransport;
 use fwit_plan::data::{MAX_DATA_FILE_BYTES, SuppliedCookies};
 use fwit_plan::plan::Plan;
+use fwit_tasks::leftover_keys::delete_leftover_keys;
 use fwit_tasks::{RunHandle, check, trial};
 use fwit_view_model::library::run_file_name;
 use fwit_worker_protocol::native::{ENGINE_PATH, MAX_MESSAGE_BYTES, NativeStatus, TOKEN_PARAMETER};
 use fwit_worker_protocol::{
-    BUILD_ID, CheckConnections, FromWorker, IdentifyNode, QueryRequest, RunFailure, StartRequest,
-    ToWorker, TryProtocol, UndoFault, WorkerQuery, decode_message, encode_message,
+    BUILD_ID, CheckConnections, DeleteLeftoverKeys, FromWorker, IdentifyNode, QueryRequest,
+    RunFailure, StartRequest, ToWorker, TryProtocol, UndoFault, WorkerQuery, decode_message,
+    encode_message,
 };
 use subtle::ConstantTimeEq as _;
 use tokio::sync::mpsc::{self, Receiver, Sender, UnboundedSender, unbounded_channel};
@@ -327,6 +329,7 @@ impl Session {
     fn handle_query(&self, page: PageConnection, number: u32, request: QueryRequest) {
         let cookies = match &request {
             QueryRequest::TryProtocol(trial) => trial.inputs.cookies.clone(),
+            QueryRequest::DeleteLeftoverKeys(request) => request.inputs.cookies.clone(),
             _ => None,
         };
         let host =
@@ -348,6 +351,16 @@ impl Session {
             }
             QueryRequest::UndoFault(request) => {
                 reply::<UndoFault>(page, number, fwit_tasks::undo_fault::undo_fault(host, request));
+            }
+            // That load may be the run which the page has lost sight of.
+            QueryRequest::DeleteLeftoverKeys(_) if self.load.is_running() => {
+                reply::<DeleteLeftoverKeys>(page, number, async {
+                    Err(RunHandle::BUSY_MESSAGE.into())
+                });
+            }
+            QueryRequest::DeleteLeftoverKeys(mut request) => {
+                self.credentials.add_masked_headers(&mut request.inputs);
+                reply::<DeleteLeftoverKeys>(page, number, delete_leftover_keys(host, request));
             }
             // Its writes could disturb the checks of the load.
             QueryRequest::TryProtocol(_) if self.load.is_running() => {

@@ -12,6 +12,7 @@ use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::{self, Experiment};
 use fwit_analysis::run::link::decode_run_link;
 use fwit_analysis::run::summary::build_run_view;
+use fwit_engine::workload::interrupted::{InterruptedRun, KeyRemoval};
 use fwit_export::ExportFormat;
 use fwit_import::MAX_RESULT_FILES;
 use fwit_import::zip_export::{EXPORT_FOLDER, ZipExportError, ZipPacker};
@@ -27,7 +28,7 @@ use fwit_view_model::library::{LibraryCard, labels, run_file_name};
 use fwit_view_model::page::route::Route;
 use fwit_view_model::page::view_state::ResultViewState;
 use fwit_view_model::run::messages::other_tab_running_warning;
-use fwit_worker_protocol::{OpenedRun, UndoFault};
+use fwit_worker_protocol::{DeleteLeftoverKeys, OpenedRun, UndoFault};
 use gloo_timers::future::TimeoutFuture;
 use leptos::prelude::*;
 
@@ -547,6 +548,38 @@ impl PageActions {
                 on_undone();
             }
         });
+    }
+
+    /// Deletes the keys of a recovered run, once the user has entered the secrets that its plan lacks.
+    pub fn delete_leftover_keys(
+        self,
+        plan: &Plan,
+        run: InterruptedRun,
+        is_deleting: RwSignal<bool>,
+        on_end: impl Fn(Result<KeyRemoval, String>) + Clone + Send + Sync + 'static,
+    ) {
+        let send = move |plan: &Plan| {
+            let drafts = [PlanDraft::from_plan(plan)];
+            let query = DeleteLeftoverKeys {
+                plan_json: plan_to_json(plan),
+                api_key: self.plan_form.credentials.read_untracked().key_for(&drafts),
+                inputs: Box::new(self.engine.take_inputs_for(&[plan])),
+                run: run.clone(),
+            };
+            let on_end = on_end.clone();
+            is_deleting.try_set(true);
+            self.engine.send_to_selected_engine(query, move |reply| {
+                is_deleting.try_set(false);
+                on_end(reply);
+            });
+        };
+        let (masked, send_later) = (plan.clone(), send.clone());
+        let needs_secrets = self.ask_for_missing_secrets(&[plan], move |entered| {
+            secrets::plan_with_secrets(&masked, entered).map(|plan| send_later(&plan))
+        });
+        if !needs_secrets {
+            send(plan);
+        }
     }
 
     /// Copies a link to a plan to the clipboard.

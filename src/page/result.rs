@@ -37,6 +37,7 @@ use super::filter_bar::FilterBar;
 use super::frame::{DocumentSource, FrameParts, render_frame};
 use super::labels::TagsAndNoteLine;
 use super::latest::compute_latest;
+use super::leftover_keys::render_leftover_keys;
 use super::plan_form::find_addresses_on_user_request;
 use super::resource::run_to_completion_resource;
 use super::share::{RunLink, SaveDocumentItems, ShareButton};
@@ -45,6 +46,7 @@ use super::state::{
     CurrentRoute, EngineClient, EngineStatus, LibraryItem, NoticeQueue, PlanFormState,
     ResultFilters, RunLibrary, navigate_to,
 };
+use super::unproven_create::render_offers_for_run;
 use crate::browser::clock::format_local_date_time;
 use crate::browser::{files, location, prefs};
 
@@ -160,6 +162,8 @@ fn RunResultBody(run: Arc<OpenedRun>) -> impl IntoView {
     };
     view! {
         {render_active_faults(&run.read_value().view.file)}
+        {render_leftover_keys(&run.read_value().view.file)}
+        {render_offers_for_run(&run.read_value().view.file)}
         <article
             class="frame result"
             class:is-part=move || filters.selection_metrics.with(Option::is_some)

@@ -9,6 +9,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use fwit_plan::protocol::Protocol;
 use fwit_plan::protocol::ValueText;
 use fwit_plan::secret::ForeignText;
 
@@ -99,6 +100,12 @@ impl WithheldOperation {
     pub fn new(op: usize, provider: usize, refusal: Refusal) -> WithheldOperation {
         WithheldOperation { op, provider, is_foreign: refusal == Refusal::Foreign }
     }
+
+    /// The name of its provider, if `always_creates` there would allow it.
+    pub fn unproven_create(self, protocol: &Protocol) -> Option<&str> {
+        let provider = &protocol.operations()[self.provider];
+        (!self.is_foreign && !provider.create.always_creates).then_some(&provider.name)
+    }
 }
 
 /// Counts the current load's requests that were not sent, because their items may not be new.
@@ -112,6 +119,10 @@ impl WithheldCounts {
 
     pub fn clear(&self) {
         self.0.borrow_mut().clear();
+    }
+
+    pub fn operations(&self) -> Vec<WithheldOperation> {
+        self.0.borrow().keys().copied().collect()
     }
 
     /// One text for each count, in the order of the operations.

@@ -50,7 +50,7 @@ use crate::recorder::Recorder;
 use crate::records::SharedPoolItem;
 use crate::request::exchange::OperationRequest;
 use crate::run_windows::RunWindows;
-use crate::workload::key_owners::KeyOwners;
+use crate::workload::key_owners::{KeyOwners, topic_of_run};
 use crate::workload::session::WorkloadSession;
 use crate::workload::value_seeds::ValueSeeds;
 
@@ -331,7 +331,7 @@ impl WorkloadState {
 
     fn new(plan: &Plan, run_id: &str, seeds: ValueSeeds) -> WorkloadState {
         WorkloadState {
-            topic: format!("fwit-{run_id}"),
+            topic: topic_of_run(run_id),
             seeds,
             unmeasured_rng: RefCell::new(RandomStream::new(seeds.load_seed, "unmeasured", 0)),
             written_items: RefCell::default(),

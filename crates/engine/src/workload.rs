@@ -4,6 +4,7 @@
 pub(crate) mod captured_values;
 pub mod cleanup;
 pub(crate) mod client_keys;
+pub mod interrupted;
 pub(crate) mod key_owners;
 pub mod labels;
 pub(crate) mod missing_routes;

@@ -149,6 +149,17 @@ impl RequestList {
         self.file.flows = flows;
     }
 
+    /// Whether it has an operation with this name, which lacks `always_creates`.
+    pub fn has_unproven_create(&self, name: &str) -> bool {
+        self.file.find_operation(name).is_some_and(|spec| !spec.always_creates)
+    }
+
+    pub fn set_always_creates(&mut self, name: &str) {
+        for spec in self.file.operations.iter_mut().filter(|spec| spec.name == name) {
+            spec.always_creates = true;
+        }
+    }
+
     /// Adds `GET /`, and returns its row.
     pub fn add_row(&mut self) -> RowId {
         self.add_operation(&StepSpec::new(RequestSpec::new(HttpMethod::Get, "/")))

@@ -65,6 +65,9 @@ pub struct GeneratorHealth {
     pub calibration: Option<BrowserCalibration>,
     #[serde(default)]
     pub warnings: Vec<RunWarning>,
+    /// The operations that need `always_creates`, for withheld requests to be sent.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unproven_creates: Vec<String>,
 }
 
 impl GeneratorHealth {

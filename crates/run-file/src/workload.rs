@@ -30,6 +30,9 @@ pub struct CleanupResult {
     pub own_key_errors: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub skipped: Option<CleanupSkipReason>,
+    /// In an interrupted run, the highest number that each client's fresh keys may have reached.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fresh_key_limits: Vec<u32>,
 }
 
 /// Why neither deletes nor teardown requests were sent.

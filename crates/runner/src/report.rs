@@ -19,6 +19,7 @@ use fwit_engine::load::backoff::ClientPauseTotals;
 use fwit_engine::recorder::Recorder;
 use fwit_engine::run_state::observer::RunObserver;
 use fwit_engine::run_windows::RunWindows;
+use fwit_engine::workload::interrupted::estimate_fresh_key_limits;
 use fwit_engine::workload::labels::ResultLabels;
 use fwit_engine::workload::remains::Remains;
 use fwit_plan::plan::Population;
@@ -151,6 +152,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             vitals: collect_server_metrics(self.run, to),
             ..run
         };
+        file.health.unproven_creates = ResultLabels::new(shared).list_unproven_creates();
         for text in ResultLabels::new(shared).describe_withheld_requests() {
             file.health.add_warning(WarningLevel::Limit, WarningKind::RequestsWithheld, &text);
         }
@@ -193,6 +195,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let interrupted = || {
             self.run.shared.plan.has_cleanup_or_teardown().then(|| CleanupResult {
                 remaining: remains.awaiting_cleanup(),
+                fresh_key_limits: estimate_fresh_key_limits(self.run),
                 ..CleanupResult::skipped(CleanupSkipReason::Interrupted)
             })
         };

@@ -14,6 +14,7 @@ mod flow_loads;
 mod flows;
 mod form_login;
 mod ids;
+mod interrupted;
 mod jobs;
 mod login;
 mod logouts;

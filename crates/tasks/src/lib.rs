@@ -6,6 +6,7 @@
 pub mod check;
 pub mod experiment;
 mod host;
+pub mod leftover_keys;
 pub mod load;
 mod run_handle;
 pub mod simulation;

@@ -5,6 +5,7 @@ use fwit_analysis::run::select::{ComparedPart, RunSelection, SelectionView};
 use fwit_analysis::run::view::{ActiveFaultRecord, BrowserCalibration};
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_engine::diagnostics::trial::TrialReport;
+use fwit_engine::workload::interrupted::{InterruptedRun, KeyRemoval};
 use fwit_plan::data::{SuppliedFile, SuppliedInputs};
 use fwit_request_import::OperationChoice;
 use serde::{Deserialize, Serialize};
@@ -100,6 +101,14 @@ define_queries! {
         api_key: Option<String>,
         active: ActiveFaultRecord,
     } -> ();
+    /// Delete the keys that an interrupted run of a plan has generated.
+    DeleteLeftoverKeys {
+        plan_json: String,
+        /// Never saved.
+        api_key: Option<String>,
+        inputs: Box<SuppliedInputs>,
+        run: InterruptedRun,
+    } -> KeyRemoval;
     /// Send one request of each operation of a plan.
     TryProtocol {
         plan_json: String,

@@ -1,5 +1,7 @@
 //! The form's trial: its start, its summary, and the details of one request.
 
+use std::collections::BTreeSet;
+
 use fwit_engine::diagnostics::trial::{TrialReport, TrialRequestResult};
 use fwit_plan::plan::PlanDraft;
 use fwit_quantities::units::{Micros, capitalize};
@@ -9,6 +11,7 @@ use leptos::prelude::*;
 use crate::browser::focus;
 use crate::page::components::{Badge, BadgeTone};
 use crate::page::state::{EngineClient, NoticeQueue, PlanFormState, TrialState};
+use crate::page::unproven_create::render_always_creates_offer;
 
 pub(super) const NOT_FOUND: u16 = 404;
 
@@ -86,6 +89,11 @@ fn render_report(
         .then(|| paragraph("", describe_trial(steps.len(), failed, not_found) + advice));
     let mut parts = Vec::from_iter(summary);
     parts.extend(problems.into_iter().map(|text| paragraph("wrong", text)));
+    let creates = BTreeSet::from_iter(steps.iter().filter_map(|step| step.unproven_create.clone()));
+    let keep_focus = || focus::focus_when_rendered("trial");
+    parts.extend(
+        creates.into_iter().filter_map(|name| render_always_creates_offer(name, keep_focus)),
+    );
     let others = steps.iter().enumerate().filter(|(index, _)| !in_rows.contains(&Some(*index)));
     parts.extend(others.map(|(_, step)| render_trial_step(step, step.op.clone())));
     parts.extend(notes.into_iter().map(|text| paragraph("hint", text)));

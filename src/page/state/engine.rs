@@ -683,7 +683,7 @@ impl EngineClient {
         });
     }
 
-    fn take_inputs_for(self, plans: &[&Plan]) -> SuppliedInputs {
+    pub fn take_inputs_for(self, plans: &[&Plan]) -> SuppliedInputs {
         self.inputs.try_update_untracked(|inputs| inputs.take_for(plans)).unwrap_or_default()
     }
 }

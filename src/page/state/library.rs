@@ -305,6 +305,7 @@ impl RunLibrary {
     pub async fn add_recovered_run(self, item: LibraryItem) -> Result<(), RunStoreError> {
         if let LibraryItem::Run(run) = &item {
             super::own_runs::add(&run.view.file);
+            super::own_runs::CleanupRecord::add(&run.view.file);
         }
         let saved = self.save_new_item(item).await;
         self.refresh_cards().await;

@@ -1,6 +1,7 @@
 //! Remembers which runs this browser has executed. Only their plans start without the form, because
 //! a file or a link may name hosts that this user does not want to load.
 
+use fwit_engine::workload::interrupted::InterruptedRun;
 use fwit_plan::data::sha256_hex;
 use fwit_plan::json::to_compact_string;
 use fwit_run_file::format::RunFile;
@@ -27,4 +28,44 @@ pub fn add(file: &RunFile) {
 
 pub fn contains(file: &RunFile) -> bool {
     prefs::get_preference(OWN_RUNS_KEY).is_some_and(|known| known.contains(&digest(file)))
+}
+
+/// The value of a [`CleanupRecord`] until its keys are deleted.
+const PENDING: &str = "pending";
+
+/// Whether the keys of a run that this browser has recovered were deleted since.
+#[derive(Clone)]
+pub struct CleanupRecord {
+    preference: String,
+}
+
+impl CleanupRecord {
+    /// It covers all that decides which keys are deleted and where, so an altered file has no record.
+    fn for_run(file: &RunFile) -> Option<CleanupRecord> {
+        let target = to_compact_string(&(InterruptedRun::from_file(file)?, &file.plan));
+        Some(CleanupRecord { preference: format!("cleanup.{}", sha256_hex(target.as_bytes())) })
+    }
+
+    pub fn add(file: &RunFile) {
+        if let Some(record) = CleanupRecord::for_run(file).filter(|it| it.read().is_none()) {
+            prefs::set_preference(&record.preference, Some(PENDING));
+        }
+    }
+
+    pub fn find(file: &RunFile) -> Option<CleanupRecord> {
+        CleanupRecord::for_run(file).filter(|record| record.read().is_some())
+    }
+
+    fn read(&self) -> Option<String> {
+        prefs::get_preference(&self.preference)
+    }
+
+    /// The description of the deletes, once all have succeeded.
+    pub fn success(&self) -> Option<String> {
+        self.read().filter(|text| text != PENDING)
+    }
+
+    pub fn save_success(&self, description: &str) {
+        prefs::set_preference(&self.preference, Some(description));
+    }
 }

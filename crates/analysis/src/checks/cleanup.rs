@@ -72,6 +72,7 @@ fn describe_examples(RemainingData { examples, .. }: &RemainingData) -> String {
 fn describe_removal_of_own_keys(cleanup: &CleanupResult, plan: &PlanFile) -> Option<String> {
     let keys = CleanupResult {
         left_behind: Vec::new(),
+        fresh_key_limits: Vec::new(),
         teardown_requests: 0,
         errors: cleanup.own_key_errors.clone(),
         // Otherwise the check says so.

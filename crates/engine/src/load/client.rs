@@ -79,6 +79,10 @@ pub struct VirtualClient<T, C> {
 }
 
 impl<T, C> VirtualClient<T, C> {
+    pub(crate) fn fresh_key_count(&self) -> u32 {
+        self.generator.borrow().fresh_key_count()
+    }
+
     pub fn route(&self) -> Ref<'_, Route> {
         self.route.borrow()
     }

@@ -10,7 +10,7 @@ use fwit_quantities::units::{Micros, append_integer};
 use fwit_stats::random::RandomStream;
 
 use crate::consistency::register::hash_value;
-use crate::workload::key_owners::{BLOB_KEY_PREFIX, KeyOwners};
+use crate::workload::key_owners::{BLOB_KEY_PREFIX, KeyOwners, append_blob_key};
 
 /// The version that a request sends if that of its key is not known.
 pub(crate) const UNKNOWN_VERSION: &str = "0";
@@ -294,19 +294,19 @@ impl RequestGenerator {
             KeySelection::Fresh(_)
             | KeySelection::Known(KeyPool::Blobs)
             | KeySelection::Forget(KeyPool::Blobs) => {
-                out.key.push_str(BLOB_KEY_PREFIX);
-                out.key.push_str(&self.run_id);
-                out.key.push('-');
-                append_integer(&mut out.key, u64::from(self.client));
-                out.key.push('-');
-                append_integer(&mut out.key, number.into());
+                append_blob_key(&mut out.key, &self.run_id, self.client, number);
             }
             KeySelection::Counter => self.owners.append_counter_key(&mut out.key, number),
             KeySelection::Topic => out.key.push_str(topic),
         }
     }
 
-    fn shared_blob_key(&self, number: u32) -> String {
+    /// Fresh keys are numbered from 1.
+    pub fn fresh_key_count(&self) -> u32 {
+        self.fresh_key_count
+    }
+
+    pub fn shared_blob_key(&self, number: u32) -> String {
         let id = &self.session_id;
         let owner = self.owners.owner_of_number(number);
         match self.owners.are_several() {

@@ -73,6 +73,13 @@ impl CreatedKeys {
         }
     }
 
+    /// A key that an interrupted run may have written.
+    pub fn record_possible_key(&mut self, op: usize, delete: usize, key: &str, node: u16) {
+        let created =
+            CreatedKey { op, node, item: None, writes: 1, pending_writes: 0, must_exist: false };
+        self.insert(delete, key, created);
+    }
+
     pub fn record_write_end(
         &mut self,
         op: usize,

@@ -7,12 +7,26 @@ use fwit_plan::plan::KeyValueConfig;
 use fwit_quantities::units::append_integer;
 
 /// The value seed, if there is one, and the key's number follow these two.
-const VALUE_KEY_PREFIX: &str = "stress-key-";
-const COUNTER_KEY_PREFIX: &str = "stress-counter-";
+pub(super) const VALUE_KEY_PREFIX: &str = "stress-key-";
+pub(super) const COUNTER_KEY_PREFIX: &str = "stress-counter-";
 /// A run's ID, a client's number and the blob's number follow.
 pub(crate) const BLOB_KEY_PREFIX: &str = "stress-blob-";
 /// Maximum number of counters that the clients of one identity share.
 const MAX_COUNTERS: u32 = 100;
+
+/// This runs for each request, so it avoids `format!`.
+pub(crate) fn append_blob_key(out: &mut String, run_id: &str, client: u32, number: u32) {
+    out.push_str(BLOB_KEY_PREFIX);
+    out.push_str(run_id);
+    out.push('-');
+    append_integer(out, client.into());
+    out.push('-');
+    append_integer(out, number.into());
+}
+
+pub(crate) fn topic_of_run(run_id: &str) -> String {
+    format!("fwit-{run_id}")
+}
 
 /// Of `count` owners, owner `i` has the keys `i`, `i + count` and so on.
 #[derive(Clone, Copy, Debug)]

@@ -83,6 +83,13 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
         texts
     }
 
+    /// The operations for which those warnings suggest `always_creates`.
+    pub fn list_unproven_creates(&self) -> Vec<String> {
+        let withheld = self.run.session.withheld.operations().into_iter();
+        let names = withheld.filter_map(|it| it.unproven_create(&self.run.protocol));
+        BTreeSet::from_iter(names).into_iter().map(String::from).collect()
+    }
+
     /// A note for each data file whose rows were used more than once, or by several clients.
     pub fn describe_repeated_rows(&self) -> Vec<String> {
         let mut notes = Vec::new();
@@ -120,7 +127,7 @@ pub(crate) fn explain_withheld(protocol: &Protocol, withheld: WithheldOperation)
             "“{source}” had its ID in a list or a read, in an item without a unique value of the \
              run. To allow it, {consent}"
         )
-    } else if provider.create.always_creates {
+    } else if withheld.unproven_create(protocol).is_none() {
         format!("“{source}” has returned the same ID twice. To allow it, {consent}")
     } else {
         format!(

@@ -9,7 +9,9 @@ use super::file::CaptureSpec;
 use super::http_method::HttpMethod;
 use super::login_stage::LoginStage;
 use super::operation_kind::OperationKind;
-use super::placeholder::{DynamicValues, Placeholder, TemplateVariable};
+use super::placeholder::{
+    CLIENT_PLACEHOLDER, DynamicValues, Placeholder, TemplateVariable, is_reserved_name,
+};
 use super::record_access::RecordAccess;
 use super::request::{ProtocolRequest, ProtocolResponse, RequestTemplate};
 use super::response_rules::{ResponseBody, ResponseRule};
@@ -333,6 +335,13 @@ impl Operation {
 
     pub fn sends_key(&self) -> bool {
         self.request.uses_variable(TemplateVariable::Key)
+    }
+
+    /// Whether its request has a value that only the response to another request supplies.
+    pub fn needs_captured_value(&self) -> bool {
+        self.request.placeholders().any(|(found, _)| {
+            matches!(found, Placeholder::Named(name) if !is_reserved_name(name) && name != CLIENT_PLACEHOLDER)
+        })
     }
 
     /// Before the query, where a key may be only a parameter.

@@ -12,13 +12,15 @@ use fwit_plan::plan::PlanDraft;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, parse_protocol};
 use fwit_request_import::RequestOrder;
 use fwit_run_file::{RunFileError, read_run_file};
+use fwit_tasks::leftover_keys::delete_leftover_keys;
 use fwit_tasks::undo_fault::undo_fault;
 use fwit_tasks::{check, to_opened_run, trial};
 use fwit_worker_protocol::{
-    ApplyText, CalibrateBrowser, CheckConnections, DescribeDataFile, EncodeLink, ExportK6Script,
-    ExportRun, ExportedFile, ExtractComparedPart, FindAddresses, IdentifyNode, JoinParts,
-    ListOperations, OpenFile, OpenedExperiment, OpenedItem, OpenedRun, PackForReport, QueryRequest,
-    RecoverRun, RunKey, SummarizeSelection, TextPurpose, TryProtocol, UndoFault, WriteYaml,
+    ApplyText, CalibrateBrowser, CheckConnections, DeleteLeftoverKeys, DescribeDataFile,
+    EncodeLink, ExportK6Script, ExportRun, ExportedFile, ExtractComparedPart, FindAddresses,
+    IdentifyNode, JoinParts, ListOperations, OpenFile, OpenedExperiment, OpenedItem, OpenedRun,
+    PackForReport, QueryRequest, RecoverRun, RunKey, SummarizeSelection, TextPurpose, TryProtocol,
+    UndoFault, WriteYaml,
 };
 
 use super::files::RunFileCache;
@@ -53,6 +55,10 @@ pub(super) fn handle_query(
         }
         QueryRequest::UndoFault(request) => {
             port.spawn_and_reply::<UndoFault>(id, undo_fault(BrowserHost::new(port), request));
+        }
+        QueryRequest::DeleteLeftoverKeys(request) => {
+            let work = delete_leftover_keys(BrowserHost::new(port), request);
+            port.spawn_and_reply::<DeleteLeftoverKeys>(id, work);
         }
         QueryRequest::TryProtocol(request) => {
             let work = trial::run_trial(BrowserHost::new(port), request);

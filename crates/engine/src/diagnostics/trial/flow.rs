@@ -8,7 +8,6 @@ use super::operations::TrialClient;
 use super::{Trial, TrialRequestResult};
 use crate::environment::{Clock, Transport};
 use crate::records::WithheldOperation;
-use crate::workload::labels::explain_withheld;
 use crate::workload::pass::{PassRunner, PassSender, StepRequest};
 use crate::workload::pass_cursor::{PassCursor, StepSample, TryEnd};
 use crate::workload::request_values::Pass;
@@ -71,6 +70,7 @@ impl<T: Transport, C: Clock> PassSender for TrialSteps<'_, '_, '_, T, C> {
     }
 
     fn record_withheld_step(&mut self, index: usize, withheld: WithheldOperation) {
-        self.report_unsent(index, explain_withheld(&self.trial.shared.protocol, withheld));
+        let (label, protocol) = (self.label(index, ""), &self.trial.shared.protocol);
+        self.trial.results.push(TrialRequestResult::withheld(label, protocol, withheld));
     }
 }

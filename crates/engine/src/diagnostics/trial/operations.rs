@@ -15,7 +15,6 @@ use crate::records::{SharedPoolItem, WithheldOperation};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
-use crate::workload::labels::explain_withheld;
 use crate::workload::pass_cursor::{Readiness, TryEnd};
 use crate::workload::request_values::Pass;
 use crate::workload::tracking::WriteTracker;
@@ -88,13 +87,18 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
 
         let operations = shared.protocol.operations();
         let provider_name = &operations[provider].name;
-        let problem = match reserved.refusal {
-            None => format!("it needs an ID from “{provider_name}”"),
+        let name = operations[op].name.clone();
+        self.results.push(match reserved.refusal {
+            None => TrialRequestResult::not_sent(
+                name,
+                op,
+                format!("it needs an ID from “{provider_name}”"),
+            ),
             Some(refusal) => {
-                explain_withheld(&shared.protocol, WithheldOperation::new(op, provider, refusal))
+                let withheld = WithheldOperation::new(op, provider, refusal);
+                TrialRequestResult::withheld(name, &shared.protocol, withheld)
             }
-        };
-        self.results.push(TrialRequestResult::not_sent(operations[op].name.clone(), op, problem));
+        });
     }
 
     fn has_failed_to_provide_item(&self, op: usize) -> bool {

@@ -1,7 +1,7 @@
 //! The result of a trial, as the page and the CLI show it.
 
 use fwit_plan::protocol::{
-    CUSTOM_PROTOCOL, Operation, OperationKind, ProtocolRequest, RequestEffect, SET_COOKIE,
+    CUSTOM_PROTOCOL, Operation, OperationKind, Protocol, ProtocolRequest, RequestEffect, SET_COOKIE,
 };
 use fwit_plan::secret::{ForeignText, Redactor, is_secret_header, is_secret_name};
 use fwit_quantities::sample::RequestOutcome;
@@ -10,8 +10,9 @@ use serde::{Deserialize, Serialize};
 use super::{SETUP, SuccessfulOperation, Trial, describe_writes};
 use crate::diagnostics::response_fields::{ResponseField, list_response_fields, list_tokens};
 use crate::environment::{Clock, Transport};
-use crate::records::SharedPoolItem;
+use crate::records::{SharedPoolItem, WithheldOperation};
 use crate::request::exchange::{Exchange, OperationRequest};
+use crate::workload::labels::explain_withheld;
 use crate::workload::setup_records::SetupRecords;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,6 +65,9 @@ pub struct TrialRequestResult {
     pub captured: Option<String>,
     /// Why it failed or was not sent, if the response does not show that.
     pub problem: Option<String>,
+    /// If it was withheld, the operation that needs `always_creates` for it to be sent.
+    #[serde(default)]
+    pub unproven_create: Option<String>,
     /// The values in the response, from which the user can pick an ID, a token or a capture.
     pub fields: Vec<ResponseField>,
 }
@@ -78,6 +82,17 @@ impl TrialRequestResult {
             is_error: true,
             problem: Some(problem),
             ..TrialRequestResult::default()
+        }
+    }
+
+    pub(super) fn withheld(
+        name: String,
+        protocol: &Protocol,
+        withheld: WithheldOperation,
+    ) -> TrialRequestResult {
+        TrialRequestResult {
+            unproven_create: withheld.unproven_create(protocol).map(String::from),
+            ..TrialRequestResult::not_sent(name, withheld.op, explain_withheld(protocol, withheld))
         }
     }
 
