@@ -147,7 +147,10 @@ pub(super) fn coarsen_homes(run: &mut RunFile, step: u16, options: &LinkOptions)
                 _ => index,
             };
             latency.hist = move_buckets(&latency.hist, &coarsen);
-            latency.censored = move_buckets(&latency.censored, &coarsen);
+            // Lower bounds below all medians change no figure.
+            latency.censored = move_buckets(&latency.censored, &|index| {
+                if index < low { 0 } else { coarsen(index) }
+            });
         }
     }
     run.homes != exact
@@ -345,7 +348,7 @@ fn columns_to_objects(mut fields: Map<String, Value>, rows: usize) -> Value {
 }
 
 /// Enough for the timeouts, which weigh most in a mean. Each adds a cell to every histogram.
-const MAX_EXACT_CENSORED_VALUES: usize = 20;
+const MAX_EXACT_CENSORED_VALUES: usize = 8;
 
 /// The latencies that tables show get their own cells. `histograms` are those of the run's
 /// `latency`, followed by those of `censored`.
