@@ -133,7 +133,14 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let (shared, request) = (self.shared, &sent.http);
         let redactor = self.redactor();
         let mask = |text: &str| redactor.redact(&text.into());
-        let own_base = || Some(shared.routing.topology.borrow().first_address(result.node)?.1);
+        // The headers are those of the first hop, which a redirect to another origin does not get.
+        let has_left_nodes = usize::from(result.node) >= shared.plan.cluster.nodes.len();
+        let node = if has_left_nodes && result.redirect_target().is_some() {
+            self.node
+        } else {
+            result.node
+        };
+        let own_base = || Some(shared.routing.topology.borrow().first_address(node)?.1);
         let base = shared.admin_base_url(sent.operation, result.node).or_else(own_base);
         let base = base.unwrap_or_default();
         let base = sent.url_target.as_ref().map_or(Some(&*base), |target| target.origin(&base));
