@@ -115,6 +115,11 @@ impl CleanupResult {
         CleanupResult { skipped: Some(reason), ..CleanupResult::default() }
     }
 
+    /// Whether any data of the run is known or likely to remain.
+    pub fn has_remains(&self) -> bool {
+        self.skipped.is_some() || !self.remaining.is_empty() || !self.left_behind.is_empty()
+    }
+
     pub fn add_remaining(&mut self, added: RemainingData) {
         added.add_to(&mut self.remaining);
     }

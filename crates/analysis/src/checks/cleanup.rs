@@ -42,6 +42,10 @@ fn describe_left_behind(cleanup: &CleanupResult) -> Option<String> {
             RemainingReason::NotCleanedUp => {
                 format!("the keys of {} of “{op}”", format_count_with_noun(*count, "write"))
             }
+            RemainingReason::DeleteUnconfirmed => format!(
+                "up to {} of “{op}” whose delete failed{examples}",
+                format_count_with_noun(*count, "record")
+            ),
             RemainingReason::NotProvenNew => format!(
                 "{} of “{op}” that may have existed before{examples}",
                 format_count_with_noun(*count, "record")

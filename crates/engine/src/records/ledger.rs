@@ -219,9 +219,9 @@ impl Ledger {
         self.items.extract_if(|_, known| is_taken(known.op)).map(|(_, known)| known).collect()
     }
 
-    /// The items that no delete of their own can have removed, and whether each is proven new.
+    /// The items that no delete of their own is known to have removed, and whether each is proven new.
     pub fn existing_items(&self) -> impl Iterator<Item = (&CreatedItem, bool)> {
-        let existing = self.items.values().filter(|known| !known.may_be_deleted());
+        let existing = self.items.values().filter(|known| known.deletion != Deletion::NotFound);
         existing.map(|known| (known, self.prove_new(&known.item.borrow()).is_ok()))
     }
 

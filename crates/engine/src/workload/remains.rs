@@ -8,6 +8,7 @@ use fwit_run_file::workload::{
 };
 
 use crate::records::keys::UndeletableWrite;
+use crate::records::ledger::Deletion;
 use crate::run_state::SharedRunState;
 
 #[derive(Debug)]
@@ -41,8 +42,11 @@ impl<'a, T, C> Remains<'a, T, C> {
         let mut found = BTreeMap::<(usize, RemainingReason), (u64, Vec<String>)>::new();
         let ledger = session.ledger.borrow();
         for (known, is_new) in ledger.existing_items().filter(|(known, _)| is_listed[known.op]) {
-            let reason =
-                if is_new { RemainingReason::NotDeleted } else { RemainingReason::NotProvenNew };
+            let reason = match (is_new, known.deletion) {
+                (false, _) => RemainingReason::NotProvenNew,
+                (true, Deletion::Unknown) => RemainingReason::DeleteUnconfirmed,
+                (true, _) => RemainingReason::NotDeleted,
+            };
             let (count, examples) = found.entry((known.op, reason)).or_default();
             *count += 1;
             let item = known.item.borrow();

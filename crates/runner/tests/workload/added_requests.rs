@@ -142,6 +142,20 @@ fn the_default_cleanup_leaves_out_an_unused_delete_without_the_key_in_its_path()
 }
 
 #[test]
+fn a_record_whose_delete_has_failed_may_remain() {
+    let api = RestApi::default();
+    api.respond_instead(|request, _| {
+        (request.path == "/items/2" && request.method == "DELETE").then(|| (500, json!({})))
+    });
+    let file = scenario("clients: 1, passes: 3", &crud("0s")).run(&api).unwrap();
+    let left = &file.cleanup.unwrap().left_behind[0];
+    assert_eq!(
+        (left.reason, &left.examples[..]),
+        (RemainingReason::DeleteUnconfirmed, &["2".into()][..])
+    );
+}
+
+#[test]
 fn a_result_counts_the_records_that_remain_however_the_run_ends() {
     let unlock = crud("100ms").replace("delete: '/items/${id}'", "delete: '/items/${id}/lock'");
     let flows = [crud("100ms"), unlock, "steps: [{post: /items, think: 100ms}]".into()];
@@ -156,7 +170,11 @@ fn a_result_counts_the_records_that_remain_however_the_run_ends() {
             });
             let scenario = Scenario { stop_at, ..scenario("clients: 4, duration: 2s", &steps) };
             let left = scenario.run(&api).unwrap().cleanup.unwrap().left_behind;
-            let count: u64 = left.iter().map(|data| data.count).sum();
+            let count: u64 = left
+                .iter()
+                .filter(|data| data.reason != RemainingReason::DeleteUnconfirmed)
+                .map(|data| data.count)
+                .sum();
             // Stop may abort a create of each client.
             let unknown = if stop_at.is_some() { 4 } else { 0 };
             let existing = api.state().items.len() as u64;

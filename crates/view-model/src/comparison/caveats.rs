@@ -456,7 +456,7 @@ fn leave_keys_to_each_other(runs: &[&RunView]) -> bool {
         };
         earlier.file.source.is_none()
             && !earlier.is_simulated()
-            && earlier.file.cleanup.is_none()
+            && earlier.file.cleanup.as_ref().is_none_or(|cleanup| !cleanup.left_behind.is_empty())
             && earlier.ops.iter().any(|(_, kind)| *kind == OperationKind::Write)
             && runs.iter().any(is_later)
     })

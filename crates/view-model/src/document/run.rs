@@ -8,6 +8,7 @@ pub(super) mod tiles;
 
 use std::collections::BTreeMap;
 
+use fwit_analysis::checks::describe_unchecked_cleanup;
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::select::RunSelection;
@@ -17,6 +18,7 @@ use fwit_analysis::run::view::{
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::color::ColorName;
 use fwit_quantities::units::capitalize;
+use fwit_run_file::added_requests::RequestPurpose;
 use fwit_run_file::text_format::join_sentences;
 
 use self::faults::{describe_lasting_change, shown_fault};
@@ -46,6 +48,7 @@ use crate::latency_format::percentile_cell;
 use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
 use crate::page::share_link_messages::omitted_data_message;
 use crate::page::view_state::ResultTab;
+use crate::run::added_requests::describe_added_requests;
 use crate::run::browser::describe_browser_limit;
 use crate::run::capacity::{format_failed_rate, format_sustained_rate, step_near_capacity};
 use crate::run::checks::{self, SeriousFailure, check_headline};
@@ -390,6 +393,14 @@ pub(super) fn list_caveats(run: &RunView) -> Caveats {
     caveats.add(Cause::Events, describe_delivery_problem(run));
     caveats.add(Cause::Stickiness, stickiness_note(run));
     caveats.add(Cause::LateResponses, late_responses_note(run));
+    let with_remains = run.file.cleanup.as_ref().filter(|cleanup| cleanup.has_remains());
+    let remains = with_remains.and_then(|it| describe_unchecked_cleanup(it, &run.file.plan));
+    caveats.add(Cause::RemainingData, remains);
+    // A cleanup that has worked is no caveat.
+    let added = &run.file.traffic.added;
+    if added.iter().any(|it| it.purpose != RequestPurpose::Cleanup) {
+        caveats.add(Cause::AddedRequests, describe_added_requests(added));
+    }
     if !run.file.left_out.is_empty() {
         caveats.add(Cause::Link, omitted_data_message(&run.file.left_out));
     }

@@ -139,8 +139,14 @@ fn min_samples_for(percentile: Percentile) -> u64 {
 }
 
 /// The summary has these caveats in its head, its verdict, or a more detailed line.
-const CAUSES_WITH_OWN_PLACE: [Cause; 4] =
-    [Cause::Browser, Cause::UndecidedChecks, Cause::Timing, Cause::Events];
+const CAUSES_WITH_OWN_PLACE: [Cause; 6] = [
+    Cause::Browser,
+    Cause::UndecidedChecks,
+    Cause::Timing,
+    Cause::Events,
+    Cause::RemainingData,
+    Cause::AddedRequests,
+];
 /// Every other caveat is a warning.
 const CAUSES_OF_NOTES: [Cause; 4] =
     [Cause::LateResponses, Cause::ConnectTime, Cause::Stickiness, Cause::ReusedRows];
