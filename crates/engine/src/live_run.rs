@@ -327,6 +327,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         if ended == RunEndReason::Completed && shared.workload.limit.allows_later_request() {
             self.finish_passes(ended_at + FINISH_TIMEOUT).await?;
         }
+        for pass in shared.workload.unfinished_passes.take() {
+            self.clients[pass.client as usize].abandon_pass(pass);
+        }
 
         // Undo the faults that are still active, because the run was stopped or an earlier attempt
         // failed.

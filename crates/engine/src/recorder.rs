@@ -289,6 +289,7 @@ impl Recorder {
         self.counts_mut(self.phase_at(sample.issued), sample.first_node, sample.op).issued += 1;
         self.traffic.polls = self.traffic.polls.saturating_sub(1);
         self.count_outcome(sample, None);
+        self.count_unsuccessful(sample);
         self.record_lower_bounds(sample, None);
         self.record_step_latency(step, sample, None, None);
     }

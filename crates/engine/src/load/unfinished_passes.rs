@@ -12,7 +12,8 @@ use futures_util::stream::FuturesUnordered;
 use fwit_quantities::units::Micros;
 use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 
-use crate::workload::pass_cursor::{PassCursor, StepSample};
+use crate::recorder::StepPlace;
+use crate::workload::pass_cursor::PassCursor;
 use crate::workload::request_values::Pass;
 
 /// Passes that are not finished within this time after the load remain so.
@@ -22,14 +23,23 @@ const MIN_CONCURRENCY: usize = 16;
 /// Of [`FINISH_TIMEOUT`], this much is kept for requests that take longer than in the load.
 const SPARE_TIME: Micros = Micros(2_000_000);
 
+/// A step between two of its tries, for which no request in flight accounts.
+#[derive(Clone, Copy)]
+pub(crate) struct PolledStep {
+    pub place: StepPlace,
+    pub op: usize,
+    pub node: u16,
+}
+
 pub(crate) struct UnfinishedPass {
     pub client: u32,
     pub flow: usize,
     pub begun: Micros,
+    /// Before the end of the measured window, so that its last second has the pass.
+    pub cut_off_at: Micros,
     /// Those that are still to send. Never empty.
     pub steps: Range<usize>,
-    /// Its steps as the recorder has them.
-    pub recorded: Vec<StepSample>,
+    pub polled: Option<PolledStep>,
     pub cursor: PassCursor,
     pub pass: Pass,
 }
@@ -106,7 +116,12 @@ impl UnfinishedPasses {
         self.waiting.borrow_mut().push(pass);
     }
 
-    /// `finish` returns whether all steps of a pass have succeeded. The caller cancels this at the
+    /// Those for which [`UnfinishedPasses::finish_all`] was not called.
+    pub(crate) fn take(&self) -> Vec<UnfinishedPass> {
+        self.waiting.take()
+    }
+
+    /// `finish` returns whether no step of a pass has failed. The caller cancels this at the
     /// `deadline`.
     pub(crate) async fn finish_all(
         &self,

@@ -182,25 +182,6 @@ impl Recorder {
         tally.count_failures(pass);
     }
 
-    /// A pass that was recorded as `cut_off` has gone on after the load. If it has failed there, it
-    /// counts as failed. Its time stays that of the load.
-    pub(crate) fn record_finished_pass(&mut self, cut_off: &PassSample<'_>, steps: &[StepSample]) {
-        let finished = PassSample { steps, ..*cut_off };
-        let is_recorded = cut_off.outcome() == RequestOutcome::Aborted;
-        let Some(failure) = finished.failures().next().filter(|_| is_recorded) else { return };
-        if let Some(second) = self.second_tally_mut(self.measured_to - Micros(1)) {
-            let stats = entry_at(&mut second.flows, cut_off.flow);
-            *stats.failed_by_step.entry(failure.index as u16).or_default() += 1;
-        }
-        let has_begun_in_window = self.is_in_measured_window(cut_off.begun);
-        let tally = entry_at(&mut self.flows, cut_off.flow);
-        tally.cut_off = tally.cut_off.saturating_sub(1);
-        let begun = tally.begun_and_cut_off.entry(cut_off.duration()).or_default();
-        *begun = begun.saturating_sub(has_begun_in_window.into());
-        tally.count_steps(steps.get(cut_off.steps.len()..).unwrap_or_default());
-        tally.count_failures(&finished);
-    }
-
     fn record_pass_in_second(&mut self, pass: &PassSample<'_>, now: Micros) {
         let (outcome, us) = (pass.outcome(), pass.duration().0);
         // A time range that includes the end of the load has the passes that it has cut off.

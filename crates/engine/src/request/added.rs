@@ -8,6 +8,7 @@ use super::exchange::{Exchange, OperationRequest};
 use crate::environment::{Clock, Transport};
 use crate::load::request_log::{LoggedRequest, RequestOrigin, ResponseDetails};
 use crate::run_state::SharedRunState;
+use crate::workload::pass_cursor::Readiness;
 
 /// A request in flight. If it is dropped before its end, it is recorded as aborted.
 pub(super) struct AddedRequest<'a, 'r, T: Transport, C: Clock> {
@@ -77,6 +78,7 @@ impl<'a, 'r, T: Transport, C: Clock> AddedRequest<'a, 'r, T, C> {
     /// As in the load, a step needs its record and its captures.
     fn classify(&self, purpose: RequestPurpose, exchange: &Exchange) -> RequestOutcome {
         match exchange.outcome {
+            _ if exchange.readiness == Readiness::TooLate => RequestOutcome::Timeout,
             RequestOutcome::NotFound | RequestOutcome::Conflict
                 if purpose != RequestPurpose::Cleanup =>
             {

@@ -233,14 +233,16 @@ fn an_operation_that_is_always_refused_has_no_latency() {
 }
 
 #[test]
-fn a_pass_that_fails_while_it_is_finished_counts_as_failed() {
+fn a_step_that_fails_while_its_pass_is_finished_counts_with_its_whole_wait() {
+    let limits = "main.errors = 0, wait.errors = 0, wait.max < 8s, main.max < 8s";
     let file = run(
         "clients: 3, duration: 4s",
-        "main.errors = 0",
+        limits,
         &flow("post", "9s"),
         &start_server(Fault::DeadWorker),
     );
-    assert_eq!((results(&file), file.flows[0].failed()), (vec![Some(false)], 3));
+    assert_eq!(results(&file), [Some(false); 4]);
+    assert_eq!([file.flows[0].failed(), file.totals["wait"].timeout, file.errors[0].count], [3; 3]);
 }
 
 #[test]

@@ -5,17 +5,19 @@ use std::pin::pin;
 
 use futures_util::FutureExt;
 use fwit_plan::protocol::{FlowStep, OperationKind, ThinkTime};
-use fwit_quantities::sample::RequestSample;
+use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
+use fwit_stats::error_groups::ErrorGroupKey;
 
 use super::VirtualClient;
 use crate::environment::{Clock, Transport};
 use crate::identity::state::JarLoan;
 use crate::load::pending_request::PendingRequest;
-use crate::load::unfinished_passes::{Finishing, UnfinishedPass};
+use crate::load::unfinished_passes::{Finishing, PolledStep, UnfinishedPass};
 use crate::recorder::{PassSample, StepPlace};
 use crate::request::exchange::OperationRequest;
 use crate::request::unmeasured::RetryPolicy;
+use crate::run_state::observer::RunObserver;
 use crate::workload::pass::{PassRunner, PassSender, StepRequest};
 use crate::workload::pass_cursor::{PassCursor, Readiness, StepSample, TryEnd};
 use crate::workload::request_values::Pass;
@@ -39,48 +41,59 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             begun: due,
             pass: Pass::new(&self.shared.protocol, &loan),
             cursor: PassCursor::default(),
+            polled: None,
             is_too_late: self.shared.routing.permits.is_closed_to_new_requests(),
         };
         let first = Some(FirstRequest { due, queued: queued + waited });
-        let mut sender = MeasuredSteps { client: self, flow, first, polled: None };
+        let mut sender = MeasuredSteps { client: self, flow, first, polled: &mut pending.polled };
         runner.run(&pending.pass, &mut pending.cursor, &mut sender).await;
         pending.cursor.last_think_time(runner.steps)
     }
 
-    /// Sends the remaining steps of a pass after the load. Returns whether all have succeeded.
+    /// Sends the remaining steps of a pass after the load. Returns whether none has failed.
     pub(crate) async fn finish_pass(
         &self,
         unfinished: UnfinishedPass,
         finishing: &Finishing,
     ) -> bool {
         let shared = &*self.shared;
+        let mut guard =
+            FinishingPass { client: self, unfinished, has_full_pauses: true, error: None };
+        let unfinished = &mut guard.unfinished;
         let Some(mut runner) = self.pass_runner(unfinished.flow) else { return false };
         runner.steps = &runner.steps[..unfinished.steps.end];
+
         let longest_pass =
             shared.recording.recorder.borrow().longest_completed_pass(unfinished.flow);
-        let last_pause_end = finishing.latest_end_of_pauses(&unfinished, longest_pass);
-        let UnfinishedPass { flow, begun, steps, recorded, mut cursor, pass, .. } = unfinished;
-
-        let last_end = cursor.thinking_since().unwrap_or_else(|| shared.clock.now());
-        let needed = self.longest_pauses(runner.steps, steps, &cursor);
-        let available = last_pause_end.since(last_end);
+        let last_end = unfinished.cursor.thinking_since().unwrap_or_else(|| shared.clock.now());
+        let available = finishing.latest_end_of_pauses(unfinished, longest_pass).since(last_end);
+        let needed =
+            self.longest_pauses(runner.steps, unfinished.steps.clone(), &unfinished.cursor);
+        guard.has_full_pauses = needed <= available;
         let pause_share =
             if needed > available { available.0 as f64 / needed.0 as f64 } else { 1.0 };
-        let mut sender = FinishingSteps { client: self, finishing, last_end, pause_share };
-        let earlier = cursor.ended_steps().len();
-        runner.run(&pass, &mut cursor, &mut sender).await;
 
-        // A failure may be fwit's own doing if the server had less time than the plan gives it.
-        if pause_share == 1.0 {
-            let cut_off = PassSample { flow, begun, steps: &recorded, is_at_end: false };
-            shared
-                .recording
-                .recorder
-                .borrow_mut()
-                .record_finished_pass(&cut_off, cursor.ended_steps());
-        }
-        cursor.is_at_end(runner.steps)
-            && !cursor.ended_steps()[earlier..].iter().any(StepSample::is_failure)
+        let error = &mut guard.error;
+        let mut sender = FinishingSteps { client: self, finishing, last_end, pause_share, error };
+        let earlier = unfinished.cursor.ended_steps().len();
+        runner.run(&unfinished.pass, &mut unfinished.cursor, &mut sender).await;
+        !unfinished.cursor.ended_steps()[earlier..].iter().any(StepSample::is_failure)
+    }
+
+    /// Records a pass that could have been finished, but is not.
+    pub(crate) fn abandon_pass(&self, unfinished: UnfinishedPass) {
+        drop(FinishingPass { client: self, unfinished, has_full_pauses: true, error: None });
+    }
+
+    /// Records a step that the end has cut off between two tries, with its time and its outcome.
+    fn record_polled_step(&self, step: PolledStep, cut_off_at: Micros, end: &StepSample) {
+        let PolledStep { place, op, node } = step;
+        let sample = RequestSample {
+            earlier_tries: end.time,
+            outcome: if end.is_failure() { end.outcome } else { RequestOutcome::Aborted },
+            ..RequestSample::new(self.number, op as u8, node, cut_off_at)
+        };
+        self.shared.recording.recorder.borrow_mut().record_step_cut_off(place, &sample);
     }
 
     /// The think times before the `remaining` steps, at most.
@@ -143,33 +156,12 @@ struct FirstRequest {
     queued: Micros,
 }
 
-struct MeasuredSteps<'a, T: Transport, C: Clock> {
+struct MeasuredSteps<'a, T, C> {
     client: &'a VirtualClient<T, C>,
     flow: usize,
     /// `None` once it was sent.
     first: Option<FirstRequest>,
-    polled: Option<PolledStep>,
-}
-
-/// A step between two of its tries, for which no request in flight accounts.
-struct PolledStep {
-    place: StepPlace,
-    op: usize,
-    node: u16,
-    since: Micros,
-}
-
-impl<T: Transport, C: Clock> Drop for MeasuredSteps<'_, T, C> {
-    fn drop(&mut self) {
-        let Some(PolledStep { place, op, node, since }) = self.polled else { return };
-        let (shared, client) = (&*self.client.shared, self.client.number);
-        let now = shared.clock.now();
-        let sample = RequestSample {
-            earlier_tries: now.since(since),
-            ..RequestSample::new(client, op as u8, node, now)
-        };
-        shared.recording.recorder.borrow_mut().record_step_cut_off(place, &sample);
-    }
+    polled: &'a mut Option<PolledStep>,
 }
 
 impl<T: Transport, C: Clock> MeasuredSteps<'_, T, C> {
@@ -210,16 +202,11 @@ impl<T: Transport, C: Clock> PassSender for MeasuredSteps<'_, T, C> {
         })?;
         let earlier_tries = polled_since.map_or(Micros::ZERO, |since| now.since(since));
         let place = StepPlace { flow: self.flow, index, retry_until, earlier_tries };
-        self.polled = None;
+        *self.polled = None;
         let end = self.client.execute_request(reserved, Some(pass), Some(place), due, now).await?;
-        let due = due + queued;
-        self.polled = (end.readiness == Readiness::NotYet).then(|| PolledStep {
-            place,
-            op: reserved.op,
-            node: end.node,
-            since: polled_since.unwrap_or(due),
-        });
-        Some(TryEnd { due, ..end })
+        let is_polled = end.readiness == Readiness::NotYet;
+        *self.polled = is_polled.then_some(PolledStep { place, op: reserved.op, node: end.node });
+        Some(TryEnd { due: due + queued, ..end })
     }
 }
 
@@ -230,6 +217,8 @@ struct FinishingSteps<'a, T, C> {
     last_end: Micros,
     /// The part of each think time that is kept, 0 to 1.
     pause_share: f64,
+    /// The message of its first failed request.
+    error: &'a mut Option<String>,
 }
 
 impl<T: Transport, C: Clock> PassSender for FinishingSteps<'_, T, C> {
@@ -258,6 +247,9 @@ impl<T: Transport, C: Clock> PassSender for FinishingSteps<'_, T, C> {
             .await;
         pass.complete_step(shared, op, &request, &mut exchange, &items);
         client.update_keys_and_events(issued, &chosen, &exchange);
+        if exchange.outcome != RequestOutcome::Ok {
+            self.error.get_or_insert_with(|| shared.error_message(&request, &exchange));
+        }
 
         let upserts = UpsertCheck::new(shared);
         if let Some(item) = items.first().filter(|item| upserts.must_repeat_create(op, item)) {
@@ -269,13 +261,15 @@ impl<T: Transport, C: Clock> PassSender for FinishingSteps<'_, T, C> {
     }
 }
 
-/// Records a pass when it is dropped, so that one that the end of the load cancels counts too.
+/// Records a pass when it is dropped, so that one that the end of the load cancels counts too. One
+/// that is to be finished is recorded after that.
 struct PendingPass<'a, T: Transport, C: Clock> {
     client: &'a VirtualClient<T, C>,
     flow: usize,
     begun: Micros,
     pass: Pass,
     cursor: PassCursor,
+    polled: Option<PolledStep>,
     /// It began after the end of the load, so it sends nothing and is not recorded.
     is_too_late: bool,
 }
@@ -290,17 +284,69 @@ impl<T: Transport, C: Clock> Drop for PendingPass<'_, T, C> {
         let is_write =
             |step: &FlowStep| shared.protocol.operations()[step.op].kind != OperationKind::Read;
         let cursor = std::mem::take(&mut self.cursor);
-        let unfinished =
-            cursor.steps_to_finish(steps, is_write).map(|steps| (steps, cursor.clone()));
-        let is_at_end = cursor.is_at_end(steps);
-        let recorded = cursor.into_samples(steps, now);
-        let sample = PassSample { flow, begun, steps: &recorded, is_at_end };
-        shared.recording.recorder.borrow_mut().record_pass(&sample, now);
         shared.workload.limit.end_pass_of_flow();
-        if let Some((steps, cursor)) = unfinished {
-            let (client, pass) = (self.client.number, std::mem::take(&mut self.pass));
-            let unfinished = UnfinishedPass { client, flow, begun, steps, recorded, cursor, pass };
-            shared.workload.unfinished_passes.add(unfinished);
+        if let Some(steps) = cursor.steps_to_finish(steps, is_write) {
+            return shared.workload.unfinished_passes.add(UnfinishedPass {
+                client: self.client.number,
+                flow,
+                begun,
+                cut_off_at: now.min(shared.recording.windows.get().measured_to - Micros(1)),
+                steps,
+                polled: self.polled,
+                cursor,
+                pass: std::mem::take(&mut self.pass),
+            });
         }
+        let is_at_end = cursor.is_at_end(steps);
+        let samples = cursor.into_samples(steps, now);
+        if let Some((step, end)) = self.polled.zip(samples.last()) {
+            self.client.record_polled_step(step, now, end);
+        }
+        let sample = PassSample { flow, begun, steps: &samples, is_at_end };
+        shared.recording.recorder.borrow_mut().record_pass(&sample, now);
+    }
+}
+
+/// Records an unfinished pass when it is dropped. It counts as cut off, unless it has failed after
+/// the load. The step that it was polling counts with its whole wait.
+struct FinishingPass<'a, T: Transport, C: Clock> {
+    client: &'a VirtualClient<T, C>,
+    unfinished: UnfinishedPass,
+    /// Otherwise the failure of a later step may be fwit's own doing.
+    has_full_pauses: bool,
+    error: Option<String>,
+}
+
+impl<T: Transport, C: Clock> Drop for FinishingPass<'_, T, C> {
+    fn drop(&mut self) {
+        let UnfinishedPass { flow, begun, cut_off_at, polled, .. } = self.unfinished;
+        let (shared, first) = (&*self.client.shared, self.unfinished.steps.start);
+        let steps = &shared.protocol.flows()[flow].steps;
+        let mut samples =
+            std::mem::take(&mut self.unfinished.cursor).into_samples(steps, shared.clock.now());
+
+        if let Some((step, end)) = polled.zip(samples.iter().find(|it| it.index == first)) {
+            self.client.record_polled_step(step, cut_off_at, end);
+            if let Some(text) = self.error.take().filter(|_| end.is_failure()) {
+                let (outcome, op, node) = (end.outcome, step.op as u8, step.node);
+                let group = ErrorGroupKey { outcome, op, node, last_node: None, text };
+                let client = self.client.number;
+                RunObserver::new(shared).record_error(
+                    group,
+                    client,
+                    end.status,
+                    cut_off_at,
+                    Vec::new(),
+                );
+            }
+        }
+        let unmeasured_from = first + usize::from(polled.is_some());
+        let has_failed_later =
+            samples.iter().any(|it| it.index >= unmeasured_from && it.is_failure());
+        if !has_failed_later || !self.has_full_pauses {
+            samples.retain(|step| step.index < unmeasured_from);
+        }
+        let sample = PassSample { flow, begun, steps: &samples, is_at_end: false };
+        shared.recording.recorder.borrow_mut().record_pass(&sample, cut_off_at);
     }
 }
