@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
-use crate::format::RunFile;
 use crate::latencies::EncodedHistogram;
 
 /// The passes through a flow that ended after the warm-up.
@@ -66,14 +65,6 @@ pub struct StepTimes {
     pub timed_out: EncodedHistogram,
     #[serde(default)]
     pub unsuccessful: EncodedHistogram,
-}
-
-impl RunFile {
-    /// See [`FlowStepResult::counts_each_try`].
-    pub fn counts_each_try_of(&self, op: &str) -> bool {
-        let mut steps = self.flows.iter().flat_map(|flow| &flow.steps);
-        steps.any(|step| step.counts_each_try && step.op == op)
-    }
 }
 
 impl FlowResult {

@@ -235,6 +235,12 @@ impl Default for RunFile {
 }
 
 impl RunFile {
+    /// See [`crate::flows::FlowStepResult::counts_each_try`].
+    pub fn counts_each_try_of(&self, op: &str) -> bool {
+        let mut steps = self.flows.iter().flat_map(|flow| &flow.steps);
+        steps.any(|step| step.counts_each_try && step.op == op)
+    }
+
     /// An empty run of this plan.
     pub fn new(plan: PlanFile) -> RunFile {
         RunFile {
