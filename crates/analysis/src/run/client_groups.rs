@@ -54,6 +54,8 @@ impl Division {
 /// Of one run, or of its repeats together.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ClientGroups {
+    /// Its empty fields are omitted, which the binary messages between page and worker can't do.
+    #[serde(with = "fwit_plan::json::as_json_string")]
     homes: Vec<HomeRecord>,
     /// `None` if it is unknown, or differs between the repeats.
     leader: Option<String>,
@@ -466,6 +468,8 @@ mod tests {
             assert_eq!(clients.groups_of(Requests::Operation("quorum")), []);
             assert_eq!(clients.sample_of(&groups[0], Requests::READS).count(), 0);
             assert_eq!(clients.medians_us(Requests::READS).len(), 3);
+            let message = postcard::to_stdvec(&clients).unwrap();
+            assert_eq!(postcard::from_bytes::<ClientGroups>(&message).unwrap(), clients);
             assert_eq!(Spread::find(&file.homes, Requests::READS).unwrap().ratio.round(), 6.0);
         }
     }
