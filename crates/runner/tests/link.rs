@@ -57,11 +57,6 @@ fn link_preserves_tables_and_verdicts() {
     assert_eq!(before.headlines, after.headlines);
     assert_eq!(before.file.verification, after.file.verification);
     assert_eq!(before.file.plan, after.file.plan);
-    assert_eq!(
-        before.latency_groups.has_multiple_groups(),
-        after.latency_groups.has_multiple_groups()
-    );
-    assert_eq!(before.latency_groups.headline, after.latency_groups.headline);
     assert_eq!(before.cluster_curves.len(), after.cluster_curves.len());
     // Throughput by second is unchanged.
     let successes = |view: &fwit_analysis::run::view::RunView| -> Vec<u32> {
@@ -72,6 +67,16 @@ fn link_preserves_tables_and_verdicts() {
     let again = read_run_file(&serde_json::to_vec(&back).unwrap()).unwrap();
     assert_eq!(again, back);
     assert!(encode_run_link(&again, &LinkOptions::default()).is_ok());
+}
+
+#[test]
+fn link_with_room_for_the_clients_preserves_their_latency_groups() {
+    let mut file = fixed_run::simulate_run_file("fixed");
+    file.series.seconds.clear();
+    let back = decode_run_link(&encode_run_link(&file, &LinkOptions::default()).unwrap()).unwrap();
+    let [before, after] = [&file, &back].map(|file| build_run_view(file).latency_groups);
+    assert!(before.has_multiple_groups() && after.has_multiple_groups());
+    assert_eq!(before.headline, after.headline);
 }
 
 #[test]
