@@ -1,6 +1,5 @@
 //! An HTTP/1.1 connection. It has no task: the request that uses it writes and reads the socket.
 
-mod lenient_head;
 mod response_reader;
 #[cfg(test)]
 mod tests;

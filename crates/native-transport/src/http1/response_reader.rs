@@ -1,12 +1,14 @@
 //! Finds the head and the body of HTTP/1.1 responses in the bytes of a connection (RFC 9112). It
 //! does no I/O, and httparse parses the heads that follow the grammar.
 
+mod lenient_head;
+
 use std::mem::MaybeUninit;
 use std::ops::Range;
 
 use httparse::{ParserConfig, Status};
 
-use super::lenient_head::LenientHead;
+use self::lenient_head::LenientHead;
 use crate::headers::ResponseHead;
 
 const INITIAL_BUFFER_BYTES: usize = 4 * 1024;

@@ -2,7 +2,7 @@
 //!
 //! httparse's lenient mode silently drops an invalid line, also one that frames the body.
 
-use super::response_reader::ResponseError;
+use super::ResponseError;
 
 #[derive(Debug)]
 pub(super) struct LenientHead {
