@@ -8,7 +8,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
-use fwit_plan::data::sha256_hex;
+use fwit_plan::digest::sha256_hex;
 use fwit_run_file::import_source::file_stem;
 
 use crate::flags::{PartFlags, RunFlags};

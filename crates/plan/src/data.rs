@@ -19,7 +19,7 @@ use crate::plan::{BaseUrl, ClusterConfig, DataFileEntry, Plan, RowOrder};
 use crate::protocol::{DataFileUse, MAX_RENDERED_MIB, Protocol, ProtocolFeature};
 use crate::secret::without_supplied_secrets;
 
-pub use self::data_file::{DataFile, MAX_DATA_FILE_BYTES, sha256_hex};
+pub use self::data_file::{DataFile, MAX_DATA_FILE_BYTES};
 pub use self::table::DataTable;
 
 /// The inputs of a run, checked against its protocols.

@@ -10,6 +10,7 @@
 //! depends only on `fwit-quantities`.
 
 pub mod data;
+pub mod digest;
 pub mod html_inputs;
 mod id_forms;
 pub mod json;

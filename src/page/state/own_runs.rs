@@ -2,7 +2,7 @@
 //! a file or a link may name hosts that this user does not want to load.
 
 use fwit_engine::workload::interrupted::InterruptedRun;
-use fwit_plan::data::sha256_hex;
+use fwit_plan::digest::sha256_hex;
 use fwit_plan::json::to_compact_string;
 use fwit_run_file::format::RunFile;
 

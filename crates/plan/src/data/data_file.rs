@@ -3,10 +3,9 @@
 use std::fmt;
 use std::sync::Arc;
 
-use sha2::{Digest, Sha256};
-
 use super::SuppliedFile;
 use super::table::{self, DataTable};
+use crate::digest::sha256_hex;
 use crate::plan::{BaseUrl, DataFileEntry};
 use crate::protocol::{DataFileUse, MULTIPART_BOUNDARY, encode_query_value, is_url_safe_char};
 use crate::text_encoding::decode_text_file;
@@ -176,8 +175,4 @@ fn read_rows(text: &str, table: &mut DataTable) -> Result<(), String> {
         table.push_unchecked_cell(&path, false, line)?;
     }
     Ok(())
-}
-
-pub fn sha256_hex(bytes: &[u8]) -> String {
-    Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect()
 }

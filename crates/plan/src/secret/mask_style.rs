@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::data::sha256_hex;
+use crate::digest::sha256_hex;
 
 /// Stands for the whole value of a header.
 pub const HEADER_MASK: &str = "left out";
