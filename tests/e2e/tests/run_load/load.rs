@@ -232,7 +232,8 @@ fn a_stopped_run_is_a_valid_run() {
         assert_eq!(view.total.latency(measure).count, view.total.successes());
     }
     // Stop aborted these requests, so their full service times would have been longer.
-    let cut = view.total.service.censored.map_or(0, |c| c.count);
+    let lower_bounds = file.censored.iter().filter(|record| record.measure == Measure::Service);
+    let cut: u64 = lower_bounds.map(|record| record.count).sum();
     assert_eq!(
         cut,
         view.total.outcome_count(RequestOutcome::Aborted)
