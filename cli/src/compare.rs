@@ -6,9 +6,9 @@ use std::rc::Rc;
 use anyhow::{Result, bail, ensure};
 use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_analysis::judgement::comparison::Comparison;
-use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
+use fwit_analysis::run::compare::{compared_measure, find_control_run};
 use fwit_analysis::run::intervals::{
-    ComparisonIntervalsJob, PerSecondLatencies, add_intervals_to_comparison,
+    ComparisonIntervals, ComparisonIntervalsJob, PerSecondLatencies,
 };
 use fwit_analysis::run::operation_aliases::{
     OperationAliases, rename_operations, unmatched_operations,
@@ -78,14 +78,13 @@ fn grouping_choice(flags: &CompareFlags) -> GroupingChoice {
 
 fn render_json(runs: &[LoadedRun], grouping: &Grouping) -> String {
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
-    // Without names, the runs are labelled A, B and so on.
-    let comparison = compare_with_confidence_intervals(runs, &[]);
-    comparison_json(&comparison, &views, grouping) + "\n"
+    let intervals = compute_intervals(runs, compared_measure(&views, Measure::Cluster));
+    comparison_json(&views, &intervals, find_control_run(&views).as_ref(), grouping) + "\n"
 }
 
 fn render_csv(runs: &[LoadedRun], grouping: &Grouping) -> Result<String> {
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
-    let measure = build_run_comparison(&views, &[], Measure::Cluster).measure;
+    let measure = compared_measure(&views, Measure::Cluster);
     let table = Comparison::new(grouping, &views, measure, Percentile::P50, None);
     Ok(fwit_export::render_groups_csv(&table, "")?)
 }
@@ -157,18 +156,17 @@ fn rename_paired_operations(runs: &mut [LoadedRun], names: &[String]) -> Result<
 pub fn build_document(runs: &[LoadedRun], grouping: &Grouping) -> Document {
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
     let names = grouping.run_names(&views);
-    let comparison = if grouping.is_by_single_run {
-        compare_with_confidence_intervals(runs, &names)
-    } else {
-        build_run_comparison(&views, &names, Measure::Cluster)
-    };
+    let measure = compared_measure(&views, Measure::Cluster);
+    // Groups are judged by their repeats.
+    let intervals = grouping.is_by_single_run.then(|| compute_intervals(runs, measure));
     let styles = RunStyle::for_names(&names);
     comparison_document(ComparisonInput {
-        comparison: &comparison,
+        measure,
         runs: &views,
         whole_runs: &views,
         styles: &styles,
-        intervals: None,
+        intervals: intervals.as_ref(),
+        control: find_control_run(&views).as_ref(),
         selection: &RunSelection::default(),
         percentile: Percentile::P50,
         grouping: Some(grouping),
@@ -176,15 +174,10 @@ pub fn build_document(runs: &[LoadedRun], grouping: &Grouping) -> Document {
     })
 }
 
-fn compare_with_confidence_intervals(runs: &[LoadedRun], names: &[String]) -> RunComparison {
-    let views: Vec<_> = runs.iter().map(|run| &run.view).collect();
-    let mut comparison = build_run_comparison(&views, names, Measure::Cluster);
-    let measure = comparison.measure;
+fn compute_intervals(runs: &[LoadedRun], measure: Measure) -> ComparisonIntervals {
     let seconds =
         runs.iter().map(|run| Rc::new(PerSecondLatencies::from_run(&run.file, measure))).collect();
     let mut job = ComparisonIntervalsJob::new(seconds, measure);
     while job.process_next_run() {}
-    let control = comparison.control.clone();
-    add_intervals_to_comparison(&mut comparison, &job.into_results(), control);
-    comparison
+    job.into_results()
 }

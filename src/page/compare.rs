@@ -11,8 +11,7 @@ use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::{MAX_VARIANTS, experiment_from_plans};
 use fwit_analysis::grouping::{GroupRow, Grouping, GroupingChoice};
 use fwit_analysis::judgement::comparison::Comparison;
-use fwit_analysis::run::compare::{RunComparison, build_run_comparison, have_different_clocks};
-use fwit_analysis::run::intervals::add_intervals_to_comparison;
+use fwit_analysis::run::compare::{ControlRun, find_control_run, have_different_clocks};
 use fwit_analysis::run::operation_aliases::{
     OperationAliases, suggest_aliases, unmatched_operations,
 };
@@ -30,7 +29,6 @@ use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::route::{Route, TrendQuery};
 use fwit_view_model::run::browser::plans_of;
 use fwit_view_model::run::read_routing::plan_with_reads_from_followers;
-use fwit_view_model::run::table_cells::StatColumn;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 use wasm_bindgen::JsCast as _;
@@ -293,8 +291,8 @@ struct ComparisonModel {
     choice: Memo<GroupingChoice>,
     grouping: Memo<Grouping>,
     intervals: ConfidenceIntervalComputation,
-    /// Without the confidence intervals.
-    base_comparison: Memo<RunComparison>,
+    /// Among the compared runs.
+    control: Memo<Option<ControlRun>>,
     filters: ResultFilters,
     route: CurrentRoute,
 }
@@ -341,19 +339,12 @@ impl ComparisonModel {
             }))
         });
         let filtered = FilteredRuns::new(runs, filters);
-        let base_comparison = Memo::new(move |_| {
-            // Groups are judged by their repeats, so their single runs need not be compared.
-            let runs = filtered.runs.read();
-            let count = if grouping.read().is_by_single_run { runs.len() } else { 1 };
-            let mut comparison =
-                build_run_comparison(&run_views(&runs)[..count], &names.read(), measure.get());
-            if filtered.selection.read().seconds.is_some() {
-                // Run files do not record this metric per second.
-                comparison.metrics.retain(|metric| metric.id != StatColumn::Redirected.id());
-            }
-            comparison
+        // Groups are judged by their repeats.
+        let control = Memo::new(move |_| {
+            let is_by_single_run = grouping.read().is_by_single_run;
+            is_by_single_run.then(|| find_control_run(&run_views(&filtered.runs.read())))?
         });
-        let own_control = base_comparison.with_untracked(|c| c.control.is_some());
+        let own_control = control.read_untracked().is_some();
         let is_partial = Signal::derive(move || !filtered.selection.read().is_whole_run());
         let intervals = ConfidenceIntervalComputation::new(
             filtered.runs,
@@ -373,7 +364,7 @@ impl ComparisonModel {
             choice,
             grouping,
             intervals,
-            base_comparison,
+            control,
             filters,
             route,
         }
@@ -382,21 +373,17 @@ impl ComparisonModel {
     /// Tracks everything that the document depends on.
     fn build_document(self, tabs: BuiltTabs) -> Document {
         let ComparisonModel { whole, filtered, styles, choice, grouping, intervals, .. } = self;
-        let mut comparison = self.base_comparison.get();
         let selection = filtered.selection.get();
-        let control = intervals.resolve_control_run(comparison.control.clone());
+        let control = intervals.resolve_control_run(self.control.get());
         // Intervals come from the seconds, which are not split by node.
         let latest = intervals.latest.get().filter(|_| selection.nodes.is_empty());
-        match &latest {
-            Some(latest) => add_intervals_to_comparison(&mut comparison, latest, control),
-            None => comparison.control = control,
-        }
         let mut document = comparison_document(ComparisonInput {
-            comparison: &comparison,
+            measure: self.measure.get(),
             runs: &run_views(&filtered.runs.read()),
             whole_runs: &run_views(&whole.read_value()),
             styles: &styles.read(),
             intervals: latest.as_deref(),
+            control: control.as_ref(),
             selection: &selection,
             percentile: self.filters.percentile.get(),
             grouping: Some(&grouping.read()),

@@ -26,7 +26,7 @@ use super::memo::memo_without_eq;
 use super::plan_form::ExampleMenu;
 use super::resource::run_to_completion_resource;
 use super::state::{CurrentRoute, LibraryItem, PlanFormState, RunLibrary, navigate_to};
-use super::whole_comparison::{compare_with_intervals, summary_document};
+use super::whole_comparison::{compute_intervals, summary_document};
 use crate::browser::clock::format_local_date;
 use crate::browser::document;
 use crate::browser::fetch::{fetch_blob, fetch_text};
@@ -274,7 +274,7 @@ async fn compare_runs(library: RunLibrary, runs: &[Arc<OpenedRun>]) -> Result<Do
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
     let grouping = group_runs(runs, &GroupingChoice::default());
     let names = grouping.run_names(&views);
-    let (comparison, intervals) = compare_with_intervals(library, runs, &names).await?;
+    let (intervals, _) = compute_intervals(library, runs).await?;
     let styles = RunStyle::for_names(&names);
-    Ok(summary_document(&comparison, Some(&*intervals), &views, &styles, &grouping))
+    Ok(summary_document(Some(&*intervals), &views, &styles, &grouping))
 }

@@ -17,7 +17,7 @@ use super::simulated_example::SimulatedExampleView;
 use super::state::RunLibrary;
 use super::trend::TrendView;
 use super::watch::WatchView;
-use super::whole_comparison::compare_with_intervals;
+use super::whole_comparison::compute_intervals;
 
 pub fn entry_points() -> ResultCode {
     ResultCode {
@@ -32,8 +32,8 @@ async fn compare_as_json(library: RunLibrary, ids: Vec<String>) -> Result<String
     let mut grouping = group_runs(&runs, &GroupingChoice::default());
     let runs = grouping.keep_selected(runs);
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
-    let (comparison, _) = compare_with_intervals(library, &runs, &[]).await?;
-    Ok(comparison_json(&comparison, &views, &grouping))
+    let (intervals, control) = compute_intervals(library, &runs).await?;
+    Ok(comparison_json(&views, &intervals, control.as_ref(), &grouping))
 }
 
 fn render_route(route: Route) -> AnyView {

@@ -19,7 +19,7 @@ use super::blocks::{DocumentInteraction, render_blocks};
 use super::compare::group_runs;
 use super::components::RadioSwitch;
 use super::state::{CurrentRoute, LibraryItem, NoticeQueue, RunLibrary, navigate_to};
-use super::whole_comparison::{compare_with_intervals, summary_document};
+use super::whole_comparison::{compute_intervals, summary_document};
 use crate::browser::run_id::new_run_id;
 
 /// A slider that is dragged changes more often than this. Browsers also limit changes of the address.
@@ -126,9 +126,9 @@ async fn compare(library: RunLibrary, runs: &[Arc<OpenedRun>]) -> Result<Documen
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
     let grouping = group_runs(runs, &GroupingChoice::default());
     let names = grouping.run_names(&views);
-    let (comparison, intervals) = compare_with_intervals(library, runs, &names).await?;
+    let (intervals, _) = compute_intervals(library, runs).await?;
     let styles = RunStyle::for_names(&names);
-    let whole = summary_document(&comparison, Some(&intervals), &views, &styles, &grouping);
+    let whole = summary_document(Some(&intervals), &views, &styles, &grouping);
     // The example has no tab for the sentences after the first.
     let reason = whole.headline.reason.clone();
     let mut document = whole.shortened_for_page();

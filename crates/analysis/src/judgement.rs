@@ -1,6 +1,6 @@
 //! Decides what results show, by one policy for all comparisons.
 //!
-//! Estimators differ: two runs (`run::compare`), repeats ([`comparison`]), pairs of periods
+//! Estimators differ: single runs and repeats ([`comparison`]), pairs of periods
 //! (`experiment`), a series ([`series`]) and rules against a baseline. They supply only values and
 //! confidence intervals. [`EvidenceBuilder`] asks them for the metrics that `metric_choice` lists,
 //! and attaches the objections. Only [`judge`] constructs a [`Verdict`], and nothing changes it

@@ -36,6 +36,7 @@ mod selection;
 pub mod settings;
 mod shared_scope;
 pub mod silent_nodes;
+pub mod single_runs_json;
 pub mod stages;
 pub mod struggling_clients;
 pub mod summary;

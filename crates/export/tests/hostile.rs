@@ -4,7 +4,6 @@
 
 use std::io::Cursor;
 
-use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{RunView, available_measures};
 use fwit_export::{ExportError, ExportFormat, ExportSelection, export_run};
@@ -148,7 +147,6 @@ fn hostile_names_are_escaped_in_every_format() {
             ExportFormat::HdrPercentiles => {}
         }
     }
-    let c = build_run_comparison(&[&view, &view], &[HOSTILE_NAME.into()], Measure::Cluster);
     let runs = [&view, &view];
     let styles =
         [0, 1].map(|i| RunStyle { name: HOSTILE_NAME.into(), ..RunStyle::default_for_index(i) });
@@ -157,7 +155,8 @@ fn hostile_names_are_escaped_in_every_format() {
         grouping: None,
         selection: &fwit_analysis::run::select::RunSelection::default(),
         percentile: fwit_analysis::run::view::Percentile::P50,
-        comparison: &c,
+        measure: Measure::Cluster,
+        control: None,
         runs: &runs,
         whole_runs: &runs,
         styles: &styles,

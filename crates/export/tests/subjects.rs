@@ -4,7 +4,6 @@ mod views;
 
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
 use fwit_analysis::judgement::comparison::Comparison;
-use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
@@ -30,7 +29,8 @@ fn compare(runs: &[&RunView], tabs: BuiltTabs) -> Document {
     let grouping = Grouping::new(runs, &[], &GroupingChoice::default());
     let names = grouping.run_names(runs);
     comparison_document(ComparisonInput {
-        comparison: &build_run_comparison(runs, &names, Measure::Cluster),
+        measure: Measure::Cluster,
+        control: None,
         runs,
         whole_runs: runs,
         styles: &RunStyle::for_names(&names),

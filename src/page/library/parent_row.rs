@@ -3,8 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_analysis::grouping::GroupingChoice;
-use fwit_analysis::run::compare::build_run_comparison;
-use fwit_analysis::run::view::Measure;
 use fwit_plan::plan::name::test_name;
 use fwit_view_model::comparison::compared_runs::ComparedRuns;
 use fwit_view_model::library::LibraryCard;
@@ -17,7 +15,7 @@ use leptos::prelude::*;
 
 use crate::page::compare::group_runs;
 use crate::page::state::{EngineClient, LibraryListState, RunLibrary};
-use crate::page::whole_comparison::{compare_with_intervals, summary_document};
+use crate::page::whole_comparison::{compute_intervals, summary_document};
 
 #[derive(Clone, Copy)]
 pub(super) struct ParentRow {
@@ -176,13 +174,11 @@ async fn compute_headline(library: RunLibrary, ids: Vec<String>) -> Result<Strin
     let grouping = group_runs(&runs, &GroupingChoice::default());
     let names = grouping.run_names(&views);
     // Groups are judged by their repeats, so their single runs need not be compared.
-    let (comparison, intervals) = match grouping.is_by_single_run {
-        true => compare_with_intervals(library, &runs, &names)
-            .await
-            .map(|(comparison, intervals)| (comparison, Some(intervals)))?,
-        false => (build_run_comparison(&views[..1], &names, Measure::Cluster), None),
+    let intervals = match grouping.is_by_single_run {
+        true => Some(compute_intervals(library, &runs).await?.0),
+        false => None,
     };
     let styles = ComparedRuns::from(ids).styles_with_default_names(&names);
-    let document = summary_document(&comparison, intervals.as_deref(), &views, &styles, &grouping);
+    let document = summary_document(intervals.as_deref(), &views, &styles, &grouping);
     Ok(document.shortened_for_page().headline.text)
 }

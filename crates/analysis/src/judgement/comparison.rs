@@ -29,7 +29,7 @@ use super::subject::Subject;
 use crate::grouping::Grouping;
 use crate::run::client_groups::{ClientGroup, ClientGroups};
 use crate::run::columns::ValueUnit;
-use crate::run::compare::RunComparison;
+use crate::run::intervals::ComparisonIntervals;
 use crate::run::view::{ErrorCount, Measure, Percentile, RunView};
 
 /// docs/reference/automation.md describes its JSON.
@@ -94,13 +94,13 @@ fn serialize_figures<S: serde::Serializer>(
 
 impl<'a> Comparison<'a> {
     /// `runs` are the selected parts of the grouped runs. If each is compared with the first,
-    /// `single_runs` may have the intervals from the noise within them.
+    /// `intervals` may have the noise within them.
     pub fn new(
         grouping: &'a Grouping,
         runs: &[&RunView],
         measure: Measure,
         percentile: Percentile,
-        single_runs: Option<&RunComparison>,
+        intervals: Option<&ComparisonIntervals>,
     ) -> Comparison<'a> {
         let profiles = list_profiles(runs, measure);
         let mix_differs = profiles.iter().any(|other| {
@@ -108,7 +108,7 @@ impl<'a> Comparison<'a> {
         });
         let displayed = metric_choice::displayed_statistic(runs, measure, percentile);
         let chosen = metric_choice::for_groups(runs, measure, displayed, mix_differs);
-        let mut table = Comparison::build(grouping, runs, &profiles, measure, &chosen, single_runs);
+        let mut table = Comparison::build(grouping, runs, &profiles, measure, &chosen, intervals);
         if measure == Measure::Cluster {
             table.add_client_groups(runs, &profiles, &chosen, displayed);
         }
@@ -116,8 +116,7 @@ impl<'a> Comparison<'a> {
         let further = further.filter(|metric| !table.metrics.contains(metric));
         let further = Vec::from_iter(further.map(ChosenMetric::from));
         if !further.is_empty() && !table.is_of_capacities() {
-            let built =
-                Comparison::build(grouping, runs, &profiles, measure, &further, single_runs);
+            let built = Comparison::build(grouping, runs, &profiles, measure, &further, intervals);
             table.of_subject = Some(Box::new(built));
         }
         Comparison {
@@ -132,7 +131,7 @@ impl<'a> Comparison<'a> {
         runs: &[&RunView],
         measure: Measure,
         metrics: Vec<Metric>,
-        single_runs: Option<&RunComparison>,
+        intervals: Option<&ComparisonIntervals>,
     ) -> Comparison<'a> {
         let chosen = Vec::from_iter(metrics.into_iter().map(ChosenMetric::from));
         Comparison::build(
@@ -141,7 +140,7 @@ impl<'a> Comparison<'a> {
             &list_profiles(runs, measure),
             measure,
             &chosen,
-            single_runs,
+            intervals,
         )
     }
 
@@ -151,7 +150,7 @@ impl<'a> Comparison<'a> {
         profiles: &[RunProfile],
         measure: Measure,
         chosen: &[ChosenMetric],
-        single_runs: Option<&RunComparison>,
+        intervals: Option<&ComparisonIntervals>,
     ) -> Comparison<'a> {
         let metrics = Vec::from_iter(chosen.iter().map(|chosen| chosen.metric.clone()));
         let cell = |group: &Vec<usize>| {
@@ -162,8 +161,8 @@ impl<'a> Comparison<'a> {
             grouping.rows.iter().map(|row| row.runs.iter().map(cell).collect()).collect();
 
         let disturbed = find_disturbed_groups(&exact_values(&cells, 0));
-        let single_runs = single_runs.filter(|_| grouping.is_by_single_run);
-        let estimator = Estimator::new(runs, &metrics, &cells, single_runs);
+        let intervals = intervals.filter(|_| grouping.is_by_single_run);
+        let estimator = Estimator::new(runs, &metrics, &cells).with_intervals(intervals, measure);
         let mut evidence =
             collect_evidence(grouping, &cells, profiles, measure, chosen, &estimator);
         correct_p_values(&mut evidence);

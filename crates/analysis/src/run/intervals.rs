@@ -11,20 +11,15 @@ pub mod view;
 
 use std::rc::Rc;
 
-use fwit_quantities::ratio::format_ratio_short;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::shared_view::{RequestScope, SharedView};
-use fwit_stats::sections::{RatioWithInterval, RunEstimates, SECTION_COUNT, SectionEstimate};
+use fwit_stats::sections::{RatioWithInterval, RunEstimates, SectionEstimate};
 use fwit_stats::sparse::{SparseHistogram, bucket_index, bucket_start_and_width};
 
-use super::columns::{StatColumn, ValueUnit};
-use super::compare::{
-    ControlRun, MetricAcrossRuns, MetricChange, PercentileRatio, RunComparison, run_letter,
-};
 use super::exact_figures::applicable_shared_view;
 use super::measured_seconds::{end_of_complete_seconds, first_measured_second};
-use super::view::{Measure, OperationKind, PERCENTILES, Percentile};
-use crate::judgement::{Estimate, Scope};
+use super::view::{Measure, OperationKind, PERCENTILES};
+use crate::judgement::Scope;
 
 pub use self::view::{
     CONFIDENCE_LEVEL, ComparisonIntervals, INTERVAL_QUANTILES, IntervalEstimate,
@@ -74,12 +69,8 @@ impl ComparisonIntervalsJob {
         if let Some(run) = self.runs.get(self.finished_runs.len()) {
             let estimates = run.estimates(&scope);
             if scope == Scope::All {
-                let label = run_letter(self.finished_runs.len());
-                self.results.problems.extend(missing_interval_message(
-                    &label,
-                    run.len(),
-                    estimates.as_ref(),
-                ));
+                let problem = find_interval_problem(run.len(), estimates.as_ref());
+                self.results.problems.extend(problem.map(|it| (self.finished_runs.len(), it)));
             }
             self.finished_runs.push(estimates);
         }
@@ -293,146 +284,28 @@ impl PerSecondLatencies {
     }
 }
 
-/// The interval of a metric's ratio. For latencies, only if it was computed for the same measure.
-fn metric_ratio_interval(
-    scope: &OperationIntervals,
-    metric: &MetricAcrossRuns,
-    run: usize,
-    same_measure: bool,
-) -> Option<IntervalEstimate> {
-    let ratios = scope.ratios.get(run)?.as_ref()?;
-    match metric.unit {
-        ValueUnit::PerSecond => ratios.rate,
-        ValueUnit::Micros if same_measure => {
-            let percentile = Percentile::ALL
-                .into_iter()
-                .find(|percentile| StatColumn::Percentile(*percentile).id() == metric.id)?;
-            *ratios.at.get(interval_quantile_index(percentile.quantile())?)?
-        }
-        _ => None,
-    }
-}
-
-/// Adds the intervals to the changes of a comparison, and judges them again.
-/// `intervals` has the comparison's runs, followed by the control if that is another run.
-pub fn add_intervals_to_comparison(
-    comparison: &mut RunComparison,
-    intervals: &ComparisonIntervals,
-    control: Option<ControlRun>,
-) {
-    let runs = comparison.runs.len();
-    let has_same_measure = intervals.measure == comparison.measure;
-    let control_index = control.as_ref().map(|control| control.run.unwrap_or(runs));
-    for metric in &mut comparison.metrics {
-        let Some(scope) = intervals.for_operation(metric.op.as_deref()) else { continue };
-        let ratio_of = |run: usize| metric_ratio_interval(scope, metric, run, has_same_measure);
-        let control_ratio = control_index.and_then(ratio_of);
-        let ratios = Vec::from_iter((0..runs).map(ratio_of));
-        let changes = metric.changes.iter_mut().zip(ratios).zip(&comparison.work_differences);
-        for ((change, ratio), work) in changes {
-            let (Some(change), Some(ratio)) = (change, ratio) else { continue };
-            let Some(ends) = ratio.moved_to(change.judged.estimate.ratio) else { continue };
-            let estimate = Estimate { interval: Some(ends), ..change.judged.estimate.clone() };
-            *change = MetricChange {
-                control: control_ratio.map(|control| control.value),
-                control_interval: control_ratio.map(|control| [control.low, control.high]),
-                ..MetricChange::new(estimate, work)
-            };
-        }
-    }
-    let is_of_kind = |intervals: &&OperationIntervals| {
-        has_same_measure && matches!(intervals.scope, Scope::Kind(_))
-    };
-    comparison.intervals_by_kind = intervals.scopes.iter().filter(is_of_kind).cloned().collect();
-    comparison.shift = (0..runs).map(|i| percentile_ratios(intervals, i)).collect();
-    let labels = Vec::from_iter(comparison.runs.iter().map(|run| run.label.as_str()));
-    comparison.interval_problems =
-        intervals.problems.iter().map(|message| with_run_label(message, &labels)).collect();
-    comparison.control_findings =
-        Vec::from_iter(control.as_ref().and_then(|run| describe_control(comparison, run)));
-    comparison.control = control;
-}
-
-/// The ratio of the latencies at every percentile.
-fn percentile_ratios(intervals: &ComparisonIntervals, run: usize) -> Vec<PercentileRatio> {
-    let ratios =
-        intervals.for_operation(None).and_then(|s| s.ratios.get(run)).and_then(Option::as_ref);
-    ratios
-        .into_iter()
-        .flat_map(|r| INTERVAL_QUANTILES.iter().zip(&r.at))
-        .filter_map(|(p, s)| {
-            s.map(|s| PercentileRatio { p: *p, ratio: s.value, interval: [s.low, s.high] })
-        })
-        .collect()
-}
-
-/// Why a run has no intervals, or not all of them, and what to do about it.
-fn missing_interval_message(
-    label: &str,
+/// Why a run has no intervals, or not all of them.
+fn find_interval_problem(
     seconds: usize,
     estimates: Option<&RunEstimates>,
-) -> Option<String> {
-    const ADVICE: &str =
-        "A longer run has confidence intervals, and an interleaved experiment is more reliable.";
-    if seconds == 0 {
-        return Some(format!(
-            "{label} has no confidence intervals: they need {MIN_SECONDS_FOR_INTERVAL} s of per-second \
-             data, and its file has none."
-        ));
-    }
+) -> Option<IntervalProblem> {
     let Some(estimates) = estimates else {
-        return Some(format!(
-            "{label} has no confidence intervals: it measured {seconds} s, and \
-             {MIN_SECONDS_FOR_INTERVAL} s are needed. {ADVICE}"
-        ));
+        return Some(if seconds == 0 {
+            IntervalProblem::NoSeconds
+        } else {
+            IntervalProblem::TooShort { seconds }
+        });
     };
     if estimates.count == 0 {
-        return Some(format!(
-            "{label} has no confidence intervals: its seconds have no latencies."
-        ));
+        return Some(IntervalProblem::NoLatencies);
     }
-    let affected = match (estimates.rate_correction.factor, estimates.median_correction.factor) {
-        (Some(_), Some(_)) => return None,
-        (None, Some(_)) => "throughput",
-        (Some(_), None) => "latencies",
-        (None, None) => "throughput and latencies",
-    };
-    let r = [estimates.rate_correction, estimates.median_correction]
-        .iter()
-        .filter(|w| w.factor.is_none())
-        .fold(0.0, |max_correlation, w| f64::max(max_correlation, w.correlation));
-    Some(format!(
-        "{label} has no confidence intervals for {affected}: it drifted too slowly for its \
-         {seconds} s to average that out (correlation of one second with the next {r:.2}, longer \
-         than a section of {} s). {ADVICE}",
-        seconds / SECTION_COUNT
-    ))
-}
-
-/// Replaces the letter at the start of a [`missing_interval_message`] with that run's label. The
-/// worker does not know the labels, and its results carry the messages as text.
-fn with_run_label(message: &str, labels: &[&str]) -> String {
-    let labelled = labels.iter().enumerate().find_map(|(run, label)| {
-        let rest = message.strip_prefix(&format!("{} ", run_letter(run)))?;
-        Some(format!("{label} {rest}"))
-    });
-    labelled.unwrap_or_else(|| message.to_owned())
-}
-
-/// How much results vary without a change. `None` if the control has no intervals.
-fn describe_control(comparison: &RunComparison, control: &ControlRun) -> Option<String> {
-    let [p50, p99] = [Percentile::P50, Percentile::P99].map(StatColumn::Percentile);
-    let change = |column: StatColumn| {
-        let changes = &comparison.metric(None, column)?.changes;
-        let ratio = changes.iter().flatten().find_map(|change| change.control)?;
-        Some(format!("{} {}", column.id(), format_ratio_short(ratio)))
-    };
-    let changes = Vec::from_iter([StatColumn::Rate, p50, p99].into_iter().filter_map(change));
-    let compared = control.run.and_then(|run| comparison.runs.get(run));
-    let name = compared.map_or(&control.name, |run| &run.label);
-    let first = &comparison.runs.first()?.label;
-    (!changes.is_empty()).then(|| {
-        format!("“{name}” has the settings of “{first}”, and differs by {}.", changes.join(", "))
+    let corrections = [estimates.rate_correction, estimates.median_correction];
+    let drifting = corrections.iter().filter(|it| it.factor.is_none());
+    Some(IntervalProblem::Drift {
+        correlation: drifting.map(|it| it.correlation).reduce(f64::max)?,
+        affects_rate: estimates.rate_correction.factor.is_none(),
+        affects_latencies: estimates.median_correction.factor.is_none(),
+        seconds,
     })
 }
 
@@ -536,20 +409,23 @@ fn widen(value: f64, [low, high]: [f64; 2], resolution: f64) -> IntervalEstimate
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use std::rc::Rc;
 
     use fwit_stats::random::RandomStream;
     use fwit_stats::sparse::SparseHistogram;
 
     use super::*;
-    use crate::run::compare::{ControlRun, build_run_comparison};
-    use crate::run::sample::sample_run_view;
     use crate::run::view::Measure;
 
     /// A run of `n` seconds with `rate` requests per second, whose latencies are lognormal with this
     /// median.
-    fn lognormal_seconds(seed: u64, n: usize, median: f64, rate: u32) -> PerSecondLatencies {
+    pub(in crate::run) fn lognormal_seconds(
+        seed: u64,
+        n: usize,
+        median: f64,
+        rate: u32,
+    ) -> PerSecondLatencies {
         let mut s = RandomStream::new(seed, "contrast", 0);
         let cells = (0..n)
             .map(|_| {
@@ -562,7 +438,7 @@ mod tests {
         PerSecondLatencies::from_histograms("get", cells)
     }
 
-    fn compute_intervals(runs: Vec<PerSecondLatencies>) -> ComparisonIntervals {
+    pub(in crate::run) fn compute_intervals(runs: Vec<PerSecondLatencies>) -> ComparisonIntervals {
         let mut job =
             ComparisonIntervalsJob::new(runs.into_iter().map(Rc::new).collect(), Measure::Cluster);
         let mut last = 0.0;
@@ -617,7 +493,7 @@ mod tests {
             lognormal_seconds(3, 60, 2e3, 30),
         ]);
         assert_eq!(c.problems.len(), 1);
-        let problem = &c.problems[0];
+        let problem = &c.describe_problems(&[])[0];
         assert!(
             problem.starts_with("B has no confidence intervals: it measured 20 s"),
             "{problem}"
@@ -651,7 +527,7 @@ mod tests {
         assert!(steady.rate.is_some() && steady.at[4].is_some());
         assert!(drifting.at.iter().all(Option::is_none));
         assert!(c.scopes[0].ratios[1].as_ref().unwrap().at[4].is_none());
-        let problem = &c.problems[0];
+        let problem = &c.describe_problems(&[])[0];
         assert!(
             problem.starts_with("B has no confidence intervals for latencies: it drifted"),
             "{problem}"
@@ -660,52 +536,5 @@ mod tests {
             problem.contains("a section of 10 s") && problem.contains("experiment"),
             "{problem}"
         );
-    }
-
-    #[test]
-    fn adds_intervals_and_findings_to_a_comparison() {
-        let a = sample_run_view("a", 1.0);
-        let mut b = sample_run_view("b", 0.75);
-        let mut again = sample_run_view("again", 1.01);
-        b.file.plan.load.clients += 100;
-        again.file.name = "the same again".into();
-        let views = [&a, &b];
-        let mut comparison = build_run_comparison(&views, &[], Measure::Cluster);
-        assert_eq!(comparison.control, None, "B has another setting");
-        let c = compute_intervals(vec![
-            lognormal_seconds(1, 60, 4e3, 90),
-            lognormal_seconds(2, 60, 3e3, 90),
-            lognormal_seconds(3, 60, 4.04e3, 90),
-        ]);
-        let control = ControlRun { run: None, id: "again".into(), name: again.file.name };
-        add_intervals_to_comparison(&mut comparison, &c, Some(control));
-        let p50 = comparison.metrics.iter().find(|m| m.op.is_none() && m.name == "p50").unwrap();
-        let change = p50.changes[1].as_ref().unwrap();
-        let [low, high] = change.interval.unwrap();
-        assert!(low < 0.75 && 0.75 < high && high < 0.85, "{change:?}");
-        assert!((change.control.unwrap() - 1.01).abs() < 0.03);
-        assert_eq!(change.judged.verdict.certainty(), crate::judgement::Certainty::BeyondNoise);
-        let control = &comparison.control_findings[0];
-        assert!(
-            control
-                .starts_with("“the same again” has the settings of “A”, and differs by throughput"),
-            "{control}"
-        );
-        assert!(comparison.shift[0].is_empty() && comparison.shift[1].len() >= 11);
-        // There are no wait times by second, so their percentiles get no interval.
-        let mut wait = build_run_comparison(&views, &[], Measure::Wait);
-        add_intervals_to_comparison(&mut wait, &c, None);
-        let p50 = wait.metrics.iter().find(|m| m.op.is_none() && m.name == "p50").unwrap();
-        assert!(p50.changes[1].as_ref().is_none_or(|c| c.interval.is_none()));
-    }
-
-    #[test]
-    fn compared_run_with_first_runs_settings_is_the_control() {
-        let a = sample_run_view("a", 1.0);
-        let mut b = sample_run_view("b", 0.75);
-        let again = sample_run_view("again", 1.0);
-        b.file.plan.load.clients += 100;
-        let c = build_run_comparison(&[&a, &b, &again], &[], Measure::Cluster);
-        assert_eq!(c.control.map(|c| (c.run, c.id)), Some((Some(2), "again".into())));
     }
 }

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use fwit_analysis::judgement::caveat::Cause;
-use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary::build_run_view;
@@ -196,7 +195,8 @@ fn compare_files(files: &[RunFile]) -> Document {
     let runs: Vec<&RunView> = views.iter().collect();
     let names = fwit_analysis::grouping::labels::distinguishing_names(&runs);
     comparison_document(ComparisonInput {
-        comparison: &build_run_comparison(&runs, &names, Measure::Cluster),
+        measure: Measure::Cluster,
+        control: None,
         runs: &runs,
         whole_runs: &runs,
         styles: &RunStyle::for_names(&names),

@@ -6,21 +6,21 @@ use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::ResponseClass;
 use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::{JudgedMetric, Outcome, Scope, Statistic};
-use fwit_analysis::run::compare::{ChangeAssessment, RunComparison, build_run_comparison};
-use fwit_analysis::run::intervals::{
-    ComparisonIntervalsJob, PerSecondLatencies, add_intervals_to_comparison,
-};
+use fwit_analysis::run::compare::run_letter;
+use fwit_analysis::run::intervals::{ComparisonIntervalsJob, PerSecondLatencies};
 use fwit_analysis::run::select::ComparedPart;
+use fwit_analysis::run::single_runs_json::single_runs_json;
 use fwit_analysis::run::view::{Measure, Percentile, RunView, ThresholdResult};
-use fwit_view_model::comparison::change::ChangeDescription;
 use fwit_view_model::comparison::headline::comparison_answer;
 use fwit_view_model::comparison::input::HeadlineInput;
+use serde_json::Value;
 
 use super::reference::Request;
 use super::*;
 
 pub struct Compared {
-    pub comparison: RunComparison,
+    /// Those of the JSON.
+    metrics: Vec<Value>,
     /// The judged metrics of the second run.
     judged: Vec<JudgedMetric>,
     pub findings: Vec<JudgedMetric>,
@@ -34,7 +34,6 @@ pub fn extract(file: &RunFile, filter: &Filter) -> (RunFile, RunView) {
 
 pub fn compare(parts: &[&(RunFile, RunView)]) -> Compared {
     let runs = Vec::from_iter(parts.iter().map(|(_, view)| view));
-    let mut comparison = build_run_comparison(&runs, &[], Measure::Cluster);
     let mut job = ComparisonIntervalsJob::new(
         parts
             .iter()
@@ -43,52 +42,38 @@ pub fn compare(parts: &[&(RunFile, RunView)]) -> Compared {
         Measure::Cluster,
     );
     while job.process_next_run() {}
-    add_intervals_to_comparison(&mut comparison, &job.into_results(), None);
-    let names = Vec::from_iter(comparison.runs.iter().map(|run| run.label.clone()));
+    let intervals = job.into_results();
+    let json = serde_json::to_value(single_runs_json(&runs, &intervals, None)).unwrap();
+    let names = Vec::from_iter((0..runs.len()).map(run_letter));
     let grouping = Grouping::of_single_runs(names);
     let table =
-        Comparison::new(&grouping, &runs, Measure::Cluster, Percentile::P50, Some(&comparison));
+        Comparison::new(&grouping, &runs, Measure::Cluster, Percentile::P50, Some(&intervals));
     let (headline, findings) = headline_of(&table, &runs);
     Compared {
         judged: table.cells[0][1].judgement.all().cloned().collect(),
         findings,
         headline,
-        comparison,
+        metrics: json["metrics"].as_array().unwrap().clone(),
     }
 }
 
 pub fn headline_of(table: &Comparison, runs: &[&RunView]) -> (String, Vec<JudgedMetric>) {
-    let names = &Vec::from_iter((0..runs.len()).map(fwit_analysis::run::compare::run_letter));
+    let names = &Vec::from_iter((0..runs.len()).map(run_letter));
     let input = HeadlineInput { table, runs, whole_runs: runs, names, measure: Measure::Cluster };
     let answer = comparison_answer(input, &mut Default::default());
     (answer.headline.text, answer.findings)
 }
 
 /// The values, changes and certainty marks of all latencies, rates and errors.
-fn table_texts(comparison: &RunComparison) -> Vec<String> {
-    comparison
-        .metrics
-        .iter()
-        .filter(|metric| !["concurrency", "waiting"].contains(&metric.id.as_str()))
-        .map(|metric| {
-            let change = metric.changes[1]
-                .as_ref()
-                .map(|change| ChangeDescription::new(&change.judged).text);
-            format!(
-                "{:?} {} {:?} {change:?}",
-                metric.op,
-                metric.id,
-                [0, 1].map(|run| {
-                    let value = metric.values[run].map(|value| format!("{value:.2e}"));
-                    (
-                        value,
-                        metric.is_lower_bound[run],
-                        metric.is_approximate || !metric.reliable[run],
-                    )
-                })
-            )
-        })
-        .collect()
+fn table_texts(metrics: &[Value]) -> Vec<String> {
+    let describe = |metric: &Value| {
+        let values = [0, 1].map(|run| metric["values"][run].as_f64().map(|it| format!("{it:.2e}")));
+        let [op, id, beyond, reliable] = ["op", "id", "beyond", "reliable"].map(|it| &metric[it]);
+        let [words, tendency] = ["words", "tendency"].map(|it| &metric["changes"][1][it]);
+        format!("{op} {id} {values:?} {beyond} {reliable} {words} {tendency}")
+    };
+    let shown = metrics.iter().filter(|it| it["id"] != "concurrency" && it["id"] != "waiting");
+    shown.map(describe).collect()
 }
 
 pub fn with_operation(filter: &Filter, name: Option<&str>) -> Filter {
@@ -107,42 +92,34 @@ pub fn check(files: &[RunFile; 2], links: &[RunFile; 2], logs: &[Log; 2], filter
     });
     let sent = compare(&[&a, &b]);
     let received = compare(&[&linked_a, &linked_b]);
-    let verdicts = |compared: &Compared| {
-        Vec::from_iter(
-            compared.judged.iter().map(|judged| (judged.estimate.values, judged.verdict)),
-        )
-    };
+    let verdicts =
+        |compared: &Compared| {
+            Vec::from_iter(compared.judged.iter().map(|judged| {
+                (judged.estimate.values, judged.estimate.is_approximate, judged.verdict)
+            }))
+        };
     assert_eq!(received.headline, sent.headline, "{filter:?}");
     assert_eq!(verdicts(&received), verdicts(&sent), "{filter:?}");
-    table_texts(&received.comparison)
+    table_texts(&received.metrics)
         .iter()
-        .zip(&table_texts(&sent.comparison))
+        .zip(&table_texts(&sent.metrics))
         .for_each(|(received, sent)| assert_eq!(received, sent, "{filter:?}"));
     for judged in sent.judged.iter().filter(|judged| judged.estimate.flaw.is_none()) {
         (0..2).for_each(|run| check_value(judged, run, &logs[run], filter));
     }
 
-    let swapped = compare(&[&b, &a]).comparison;
-    for metric in &sent.comparison.metrics {
-        let other = swapped
-            .metrics
-            .iter()
-            .find(|other| (&other.op, &other.id) == (&metric.op, &metric.id))
-            .unwrap();
-        if let Some(ratio) =
-            metric.changes[1].as_ref().and_then(|change| change.ratio).filter(|ratio| *ratio > 0.0)
-        {
-            assert_near(
-                other.changes[1].as_ref().unwrap().ratio,
-                Some(1.0 / ratio),
-                1e-9,
-                "the swapped ratio",
-            );
+    let swapped = compare(&[&b, &a]).metrics;
+    let ratio_in = |metric: &Value| metric["changes"][1]["ratio"].as_f64();
+    for metric in &sent.metrics {
+        let is_same = |other: &&Value| other["op"] == metric["op"] && other["id"] == metric["id"];
+        let other = swapped.iter().find(is_same).unwrap();
+        if let Some(ratio) = ratio_in(metric).filter(|ratio| *ratio > 0.0) {
+            assert_near(ratio_in(other), Some(1.0 / ratio), 1e-9, "the swapped ratio");
         }
-        if metric.id == "p90" {
+        if metric["id"] == "p90" {
             assert_near(
-                metric.values[1],
-                logs[1].count(&with_operation(filter, metric.op.as_deref())).percentile_us(90),
+                metric["values"][1].as_f64(),
+                logs[1].count(&with_operation(filter, metric["op"].as_str())).percentile_us(90),
                 precision_of(filter),
                 "a compared p90",
             );
@@ -150,13 +127,8 @@ pub fn check(files: &[RunFile; 2], links: &[RunFile; 2], logs: &[Log; 2], filter
     }
 
     let same = compare(&[&a, &a, &a]);
-    assert!(
-        same.comparison
-            .metrics
-            .iter()
-            .flat_map(|metric| metric.changes.iter().flatten())
-            .all(|change| change.assessment == ChangeAssessment::Same)
-    );
+    let mut changes = same.metrics.iter().flat_map(|metric| metric["changes"].as_array().unwrap());
+    assert!(changes.all(|change| change.is_null() || change["tendency"] == "same"));
     let is_claim = |judged: &JudgedMetric| {
         matches!(judged.verdict.outcome(), Outcome::Better | Outcome::Worse)
     };
@@ -227,16 +199,11 @@ pub fn check_fast_failures(
     }
     let original = extract(file, &all);
     let broken = extract(&convert(&broken), &all);
-    let Compared { comparison, headline, .. } = compare(&[&original, &broken, &original]);
+    let Compared { metrics, headline, .. } = compare(&[&original, &broken, &original]);
     let winners = headline.split_once(" best").map_or("", |(winners, _)| winners);
     assert!(!winners.contains('B'), "{headline}");
-    for metric in &comparison.metrics {
-        assert!(
-            metric.changes[1]
-                .as_ref()
-                .is_none_or(|change| change.assessment != ChangeAssessment::Better),
-            "{metric:?}"
-        );
+    for metric in &metrics {
+        assert_ne!(metric["changes"][1]["tendency"], "better", "{metric}");
     }
 }
 
@@ -328,10 +295,8 @@ fn a_median_that_crosses_the_gap_between_operations_is_no_improvement() {
         );
         extract(&formats::record(&steady_log(&pattern)), &Filter::default())
     };
-    let Compared { comparison, headline, .. } =
-        compare(&[&run(49, [10, 200]), &run(51, [11, 220])]);
+    let Compared { metrics, headline, .. } = compare(&[&run(49, [10, 200]), &run(51, [11, 220])]);
     assert_eq!(headline, "Not comparable: the mix of operations differs.");
-    let latencies = comparison.metrics.iter().filter(|metric| metric.id.starts_with('p'));
-    let mut changes = latencies.filter_map(|metric| metric.changes[1].as_ref());
-    assert!(changes.all(|change| change.assessment != ChangeAssessment::Better));
+    let mut latencies = metrics.iter().filter(|metric| metric["unit"] == "micros");
+    assert!(latencies.all(|metric| metric["changes"][1]["tendency"] != "better"));
 }

@@ -134,7 +134,8 @@ fn show(files: [&RunFile; 2], selection: &RunSelection) -> (Document, String) {
     let names = Vec::from(["a", "b"].map(String::from));
     let (runs, grouping) = (&selected.each_ref(), Grouping::of_single_runs(names.clone()));
     let document = comparison_document(ComparisonInput {
-        comparison: &build_run_comparison(runs, &names, Measure::Cluster),
+        measure: Measure::Cluster,
+        control: None,
         runs,
         whole_runs: &whole.each_ref(),
         styles: &RunStyle::for_names(&names),

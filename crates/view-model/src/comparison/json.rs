@@ -2,8 +2,10 @@
 
 use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::comparison::Comparison;
-use fwit_analysis::run::compare::RunComparison;
-use fwit_analysis::run::view::{Percentile, RunView};
+use fwit_analysis::run::compare::{ControlRun, compared_measure};
+use fwit_analysis::run::intervals::ComparisonIntervals;
+use fwit_analysis::run::single_runs_json::single_runs_json;
+use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use serde::Serialize;
 
 use super::caveats::{caveats_of_list, list_caveats};
@@ -11,23 +13,25 @@ use super::headline::{comparison_answer, list_headline};
 use super::input::HeadlineInput;
 
 #[derive(Serialize)]
-struct ComparisonJson<'a> {
+struct ComparisonJson<'a, R> {
     answer: &'a str,
     #[serde(flatten)]
-    comparison: &'a RunComparison,
+    single_runs: R,
     notes: Vec<String>,
     groups: &'a Comparison<'a>,
 }
 
+/// `intervals` are those of the runs, followed by the `control` if that is another run.
 pub fn comparison_json(
-    comparison: &RunComparison,
     runs: &[&RunView],
+    intervals: &ComparisonIntervals,
+    control: Option<&ControlRun>,
     grouping: &Grouping,
 ) -> String {
-    let measure = comparison.measure;
+    let measure = compared_measure(runs, Measure::Cluster);
     let names = &grouping.run_names(runs);
     let table_of =
-        |grouping| Comparison::new(grouping, runs, measure, Percentile::P50, Some(comparison));
+        |grouping| Comparison::new(grouping, runs, measure, Percentile::P50, Some(intervals));
     let groups = &table_of(grouping);
     // Headlines call single runs by their own names.
     let single_runs = grouping.with_run_names(names.clone());
@@ -37,10 +41,11 @@ pub fn comparison_json(
     let mut caveats =
         if grouping.list.is_some() { caveats_of_list(grouping, runs) } else { list_caveats(input) };
     let mut notes = caveats.lines();
-    notes.extend_from_slice(&comparison.interval_problems);
+    notes.extend(intervals.describe_problems(&[]));
     let answer = &match grouping.list {
         Some(_) => list_headline(grouping, runs).text,
         None => comparison_answer(input, &mut caveats).headline.text,
     };
-    fwit_plan::json::to_compact_string(&ComparisonJson { answer, comparison, notes, groups })
+    let single_runs = single_runs_json(runs, intervals, control);
+    fwit_plan::json::to_compact_string(&ComparisonJson { answer, single_runs, notes, groups })
 }

@@ -15,7 +15,7 @@ use fwit_analysis::checks::{CheckKind, CheckStatus};
 use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::{Metric, Scope, Statistic, Subject};
-use fwit_analysis::run::compare::RunComparison;
+use fwit_analysis::run::compare::{ControlRun, compared_measure};
 use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::operation_aliases::unmatched_operations;
 use fwit_analysis::run::select::RunSelection;
@@ -70,13 +70,15 @@ const ONLY_ROW: usize = 0;
 /// The lists have one entry per run, the baseline first.
 #[derive(Clone, Copy, Debug)]
 pub struct ComparisonInput<'a> {
-    /// Computed from `runs`. It is the evidence of single runs, and no view reads a figure from it.
-    pub comparison: &'a RunComparison,
+    /// The latency that the reader has chosen.
+    pub measure: Measure,
     /// The selected part of each of `whole_runs`. Their time buckets must have the same width.
     pub runs: &'a [&'a RunView],
     pub whole_runs: &'a [&'a RunView],
     pub styles: &'a [RunStyle],
+    /// Of `runs`, followed by the `control` if that is another run.
     pub intervals: Option<&'a ComparisonIntervals>,
+    pub control: Option<&'a ControlRun>,
     /// Its seconds are on the runs' [`CommonTimeAxis`].
     pub selection: &'a RunSelection,
     pub percentile: Percentile,
@@ -89,7 +91,7 @@ impl ComparisonInput<'_> {
     /// The charts over time of these runs, with the reader's filters.
     fn time_charts<'a>(&self, runs: &'a StyledRuns<'a>) -> TimeCharts<'a> {
         let StyledRuns { selected, whole, styles } = runs;
-        let measure = self.comparison.measure;
+        let measure = self.measure;
         TimeCharts::new(selected, whole, styles, self.selection, measure, self.percentile)
     }
 
@@ -180,6 +182,7 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
 }
 
 fn build_document(mut input: ComparisonInput) -> Document {
+    input.measure = compared_measure(input.runs, input.measure);
     if let Some(grouping) = input.grouping.filter(|grouping| grouping.list.is_some()) {
         return list_document(input, grouping);
     }
@@ -188,14 +191,13 @@ fn build_document(mut input: ComparisonInput) -> Document {
     }
 
     let names = input.names();
-    let measure = input.comparison.measure;
+    let measure = input.measure;
     let single_runs = input
         .grouping
         .unwrap_or(&Grouping::of_single_runs(Vec::new()))
         .with_run_names(names.clone());
     let grouping = input.groups().unwrap_or(&single_runs);
-    let table =
-        Comparison::new(grouping, input.runs, measure, input.percentile, Some(input.comparison));
+    let table = Comparison::new(grouping, input.runs, measure, input.percentile, input.intervals);
 
     let headline_input = HeadlineInput {
         table: &table,
@@ -240,7 +242,7 @@ fn figures_of<'a>(
     shape: Shape,
 ) -> Figures<'a> {
     let grouping = table.grouping;
-    let measure = input.comparison.measure;
+    let measure = input.measure;
     let mut details = Vec::new();
     if !input.are_capacity_searches() {
         for metrics in detail_metrics(input, table, shape) {
@@ -249,7 +251,7 @@ fn figures_of<'a>(
                 input.runs,
                 measure,
                 metrics,
-                Some(input.comparison),
+                input.intervals,
             ));
         }
     }
@@ -263,7 +265,7 @@ fn figures_of<'a>(
 /// The runs as a trend, if the headline is about a step and a trend has the selected figures.
 fn series_of(Compared { input, answer, .. }: &Compared) -> Option<RunTrend> {
     let has_series = answer.is_of_step
-        && input.comparison.measure == Measure::Cluster
+        && input.measure == Measure::Cluster
         && MAIN_PERCENTILES.contains(&input.percentile);
     has_series.then(|| RunTrend::from_compared_runs(input.runs, &input.names()))
 }
@@ -276,7 +278,7 @@ fn list_document(input: ComparisonInput, grouping: &Grouping) -> Document {
         ..Document::new(&title, facts_of(input, None), "")
     };
     let summary = |_| {
-        let table = brief::list_table(grouping, input.runs, input.comparison.measure).into_block();
+        let table = brief::list_table(grouping, input.runs, input.measure).into_block();
         vec![new_section(SectionLayout::Main, "summary", "Summary", vec![table]).in_text_if(true)]
     };
     document.with_selection(input.selection, input.whole_runs).with_tabs(
@@ -316,9 +318,8 @@ impl<'a> StyledRuns<'a> {
 
 /// The caveats of a comparison that follow from the reader's filters or from the layout.
 fn add_caveats_of_view(caveats: &mut Caveats, input: ComparisonInput, table: &Comparison) {
-    let has_percentile = |run: &&RunView| {
-        run.total.latency(input.comparison.measure).has_percentile(input.percentile)
-    };
+    let has_percentile =
+        |run: &&RunView| run.total.latency(input.measure).has_percentile(input.percentile);
     if input.percentile != Percentile::P50 && !input.whole_runs.iter().any(has_percentile) {
         caveats.add(
             Cause::MissingValues,
@@ -454,8 +455,8 @@ fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec<String> {
     }
 
     facts.extend(groups.and_then(Grouping::describe));
-    if input.comparison.measure != Measure::Cluster {
-        facts.push(format!("{} time", input.comparison.measure.label()));
+    if input.measure != Measure::Cluster {
+        facts.push(format!("{} time", input.measure.label()));
     }
     if runs.iter().all(|run| is_free_of_errors(run)) {
         facts.push("no errors".into());

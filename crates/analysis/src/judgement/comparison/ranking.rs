@@ -167,7 +167,7 @@ impl<'a> PairJudge<'a> {
         PairJudge {
             table,
             chosen: table.chosen_metrics(),
-            estimator: Estimator::new(runs, &table.metrics, &table.cells, None),
+            estimator: Estimator::new(runs, &table.metrics, &table.cells),
         }
     }
 

@@ -8,8 +8,8 @@ use fwit_stats::repeats::{PooledVariance, RatioTest, geometric_mean};
 use super::{ComparisonCell, exact_values};
 use crate::judgement::{Basis, Estimate, Metric, Statistic, ValueLimit};
 use crate::run::client_groups::{ClientGroup, Median};
-use crate::run::compare::RunComparison;
-use crate::run::view::RunView;
+use crate::run::intervals::ComparisonIntervals;
+use crate::run::view::{Measure, RunView};
 
 /// Estimates the ratio of two groups, with an interval from their repeats if possible.
 pub(super) struct Estimator<'a> {
@@ -17,8 +17,8 @@ pub(super) struct Estimator<'a> {
     metrics: &'a [Metric],
     /// One for each metric.
     variances: Vec<PooledVariance>,
-    /// Has the intervals from the noise within runs, if each run is compared with the first.
-    single_runs: Option<&'a RunComparison>,
+    /// From the noise within runs, with the compared latency.
+    intervals: Option<(&'a ComparisonIntervals, Measure)>,
     /// By metric and run. A ranking compares each run with many others.
     client_medians: Vec<Vec<OnceCell<Option<Median>>>>,
 }
@@ -28,16 +28,24 @@ impl<'a> Estimator<'a> {
         runs: &'a [&'a RunView],
         metrics: &'a [Metric],
         cells: &[Vec<ComparisonCell>],
-        single_runs: Option<&'a RunComparison>,
     ) -> Estimator<'a> {
         let variance = |metric| PooledVariance::of_typical_groups(&exact_values(cells, metric));
         Estimator {
             runs,
             metrics,
             variances: (0..metrics.len()).map(variance).collect(),
-            single_runs,
+            intervals: None,
             client_medians: vec![vec![OnceCell::new(); runs.len()]; metrics.len()],
         }
+    }
+
+    /// Each run must be compared with the first.
+    pub fn with_intervals(
+        self,
+        intervals: Option<&'a ComparisonIntervals>,
+        measure: Measure,
+    ) -> Self {
+        Estimator { intervals: intervals.map(|intervals| (intervals, measure)), ..self }
     }
 
     /// `groups` has the indexes of each side's runs.
@@ -82,10 +90,10 @@ impl<'a> Estimator<'a> {
         } else if let Some(test) = test {
             estimate.basis = Basis::Repeats { p: test.p };
             estimate.interval = Some(test.interval);
-        } else if let Some(single_runs) = self.single_runs
-            && !estimate.limits.contains(&ValueLimit::AtMost)
+        } else if let Some((intervals, measure)) = self.intervals
+            && estimate.limits.iter().all(|limit| *limit == ValueLimit::Exact)
         {
-            estimate.interval = single_runs.interval_of(&estimate, groups.candidate[0]);
+            estimate.interval = intervals.interval_of(&estimate, measure, groups.candidate[0]);
         }
         Some(estimate)
     }

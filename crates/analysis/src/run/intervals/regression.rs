@@ -18,7 +18,7 @@ use fwit_stats::sections::{
 };
 
 use super::other_load::describe_other_load;
-use super::{PerSecondLatencies, missing_interval_message, relative_bucket_width};
+use super::{PerSecondLatencies, find_interval_problem, relative_bucket_width};
 use crate::checks::{Check, CheckKind, CheckStatus};
 use crate::judgement::{
     Estimate, EvidenceBuilder, Metric, Outcome, RuleEvidence, RunProfile, Scope, Statistic,
@@ -74,7 +74,7 @@ pub fn unusable_as_baseline_reason(run: RunWithView<'_>) -> Option<String> {
         return Some(format!("rules need {MIN_SECONDS_FOR_INTERVAL} s of measured time"));
     }
     let found = RunEstimates::new(&seconds.histograms_per_second(&Scope::All), &[0.5]);
-    missing_interval_message("It", seconds.len(), found.as_ref())
+    find_interval_problem(seconds.len(), found.as_ref()).map(|problem| problem.describe("It"))
 }
 
 /// One check for each rule.
@@ -240,7 +240,8 @@ impl MetricPerSection {
         let seconds = PerSecondLatencies::from_run(run.file, measure);
         let histograms = seconds.histograms_per_second(&Scope::of_operation(op));
         let found = RunEstimates::new(&histograms, percentile.as_slice());
-        let problem = missing_interval_message(label, seconds.len(), found.as_ref());
+        let problem =
+            find_interval_problem(seconds.len(), found.as_ref()).map(|it| it.describe(label));
 
         let Some(values) = section_percentiles_or_rates(&histograms, percentile) else {
             return Err(problem.unwrap_or_else(|| {

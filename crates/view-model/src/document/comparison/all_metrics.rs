@@ -40,9 +40,9 @@ impl<'a> AllMetrics<'a> {
         figures.details.push(Comparison::with_metrics(
             compared.figures.table.grouping,
             input.runs,
-            input.comparison.measure,
+            input.measure,
             measured,
-            Some(input.comparison),
+            input.intervals,
         ));
         let groups = 0..figures.styles.len();
         metrics.retain(|it| groups.clone().any(|group| figures.has_value(ONLY_ROW, group, it)));

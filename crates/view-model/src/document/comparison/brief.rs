@@ -245,7 +245,7 @@ pub(super) fn brief_blocks(compared: &Compared) -> Vec<Block> {
     blocks.extend(throughput_table(compared).map(DocumentTable::into_block));
     let grouping = compared.grouping();
     if grouping.apart.len() <= MAX_RUNS_APART_IN_TEXT {
-        blocks.extend(runs_apart_blocks(grouping, compared.input.comparison.measure));
+        blocks.extend(runs_apart_blocks(grouping, compared.input.measure));
     }
     blocks
 }

@@ -153,7 +153,7 @@ impl<'a> PairColumns<'a> {
         let rows = runs.iter().flat_map(|run| &input.runs[*run].by_op);
         let slowest = rows
             .filter(|row| row.op.as_deref() == Some(operation))
-            .map(|row| row.latency(input.comparison.measure))
+            .map(|row| row.latency(input.measure))
             .filter(|latency| latency.count > 0 && latency.has_max())
             .max_by_key(|latency| latency.max_us)?;
         Some(TableCell::with_tone(format!("max {}", format_max(slowest)), ColorTone::Faint))

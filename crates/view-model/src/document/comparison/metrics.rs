@@ -79,8 +79,7 @@ pub(super) fn board_metrics(
         return table.metrics.clone();
     }
     let latencies = if shape == Shape::Pair { pair_latencies } else { latencies_by_kind };
-    let mut metrics =
-        latencies(input.runs, input.whole_runs, input.comparison.measure, table.displayed);
+    let mut metrics = latencies(input.runs, input.whole_runs, input.measure, table.displayed);
     metrics.push(Metric::new(Statistic::Throughput, Scope::All));
     metrics.extend(input.whole_runs.iter().any(|run| run.total.errors() > 0).then(error_metric));
     metrics

@@ -3,7 +3,7 @@
 use fwit_analysis::grouping::settings::is_generated_field;
 use fwit_analysis::judgement::{Metric, Scope, Statistic, Subject};
 use fwit_analysis::run::api::is_api;
-use fwit_analysis::run::compare::{PlanDifference, RunComparison};
+use fwit_analysis::run::compare::{PlanDifference, diff_run_plans};
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
 use fwit_plan::plan::fields::{field_label, format_field_value_with_unit};
 
@@ -118,7 +118,7 @@ fn summary_sections(compared: &Compared, series: Option<&RunTrend>) -> Vec<Secti
     let tables = of_subject.into_iter().chain((!is_replaced).then_some(table)).chain(by_clients);
     let mut blocks = Vec::from_iter(tables.map(Block::Table));
     blocks.push(Block::Control(PageControl::PairOperations));
-    blocks.extend(runs_apart_blocks(compared.grouping(), compared.input.comparison.measure));
+    blocks.extend(runs_apart_blocks(compared.grouping(), compared.input.measure));
     let mut sections =
         Vec::from_iter(leads_with_cluster(compared).then(|| cluster_section(compared)));
     sections.push(new_section(Main, "summary", "Summary", blocks).in_text_if(true));
@@ -224,8 +224,7 @@ fn further_curves(compared: &Compared) -> Block {
 fn detail_sections(compared: &Compared) -> Vec<Section> {
     let input = compared.input;
     let is_by_single_run = compared.grouping().is_by_single_run;
-    let fields =
-        if is_by_single_run { plan_difference_blocks(input.comparison) } else { Vec::new() };
+    let fields = if is_by_single_run { plan_difference_blocks(input) } else { Vec::new() };
     let differences = vec![
         Block::Facts(list_differences(input.whole_runs)),
         Block::Collapsible("All fields of the plans".into(), fields),
@@ -290,18 +289,18 @@ fn open_check_blocks(input: ComparisonInput) -> Vec<Block> {
 const SIMULATION_FIELDS: &str = "cluster.sim.";
 
 /// The tables of the fields in which the compared plans differ.
-fn plan_difference_blocks(c: &RunComparison) -> Vec<Block> {
-    let table = |name: &str, differences: Vec<&PlanDifference>| {
+fn plan_difference_blocks(input: ComparisonInput) -> Vec<Block> {
+    let table = |name: &str, differences: Vec<PlanDifference>| {
         let heads = [text_column("setting")]
             .into_iter()
-            .chain(c.runs.iter().map(|run| text_column(&run.label)));
+            .chain(input.styles.iter().map(|style| text_column(&style.name)));
         let rows = differences.into_iter().filter(|d| !is_generated_field(&d.field)).map(|d| {
             let values = d.values.iter().map(|value| format_field_value_with_unit(&d.field, value));
             [field_label(&d.field)].into_iter().chain(values).map(TableCell::from).collect()
         });
         DocumentTable::new(name, heads.collect(), rows.collect()).into_block()
     };
-    let (parameters, settings) = collapsed_and_visible_differences(c);
+    let (parameters, settings) = collapsed_and_visible_differences(input.runs);
     let name = "Parameters of the simulation";
     vec![
         table("Settings", settings),
@@ -313,10 +312,11 @@ fn plan_difference_blocks(c: &RunComparison) -> Vec<Block> {
 /// simulated runs are compared with real ones, the parameters of the simulation are collapsed,
 /// because real runs have none.
 fn collapsed_and_visible_differences(
-    c: &RunComparison,
-) -> (Vec<&PlanDifference>, Vec<&PlanDifference>) {
-    let both = c.runs.iter().any(|run| run.simulated) && c.runs.iter().any(|run| !run.simulated);
-    c.plan_differences.iter().partition(|d| both && d.field.starts_with(SIMULATION_FIELDS))
+    runs: &[&RunView],
+) -> (Vec<PlanDifference>, Vec<PlanDifference>) {
+    let both =
+        runs.iter().any(|run| run.is_simulated()) && runs.iter().any(|run| !run.is_simulated());
+    diff_run_plans(runs).into_iter().partition(|d| both && d.field.starts_with(SIMULATION_FIELDS))
 }
 
 /// The details that have a column or a bar for each run.
@@ -347,14 +347,21 @@ fn single_run_sections(compared: &Compared) -> Vec<Section> {
 }
 
 fn interval_blocks(input: ComparisonInput, metrics: &AllMetrics) -> Vec<Block> {
-    let ComparisonInput { comparison, selection, .. } = input;
+    let ComparisonInput { intervals, control, measure, selection, .. } = input;
     if !selection.nodes.is_empty() {
         return vec![text_block(
             "There are none for single nodes, because files have no distribution by node and second.",
         )];
     }
-    let lines = comparison.interval_problems.iter().chain(&comparison.control_findings);
-    [metrics.with_intervals()].into_iter().chain(lines.map(text_block)).collect()
+    let mut blocks = vec![metrics.with_intervals()];
+    if let Some(intervals) = intervals {
+        let names = input.names();
+        let of_control = control.and_then(|it| intervals.describe_control(it, measure, &names));
+        blocks.extend(
+            intervals.describe_problems(&names).into_iter().chain(of_control).map(text_block),
+        );
+    }
+    blocks
 }
 
 fn operation_metrics<'a>(compared: &'a Compared) -> impl Iterator<Item = &'a Metric> {
@@ -374,13 +381,13 @@ const MAX_OVERLAID_HISTOGRAMS: usize = 3;
 
 /// Histograms of repeats are added up. Their percentile curves can't be merged.
 fn distribution_charts(compared: &Compared, runs: &StyledRuns) -> Block {
-    let ComparisonInput { comparison, intervals, .. } = compared.input;
+    let ComparisonInput { measure, intervals, .. } = compared.input;
     let StyledRuns { selected, whole, styles } = runs;
     let has_repeats = selected.len() > compared.figures.styles.len();
     let mut list = Vec::new();
     let kinds = distribution_kinds(selected);
     if has_repeats || selected.len() <= MAX_OVERLAID_HISTOGRAMS {
-        let note = histogram_note(whole, comparison.measure, has_repeats);
+        let note = histogram_note(whole, measure, has_repeats);
         for kind in &kinds {
             list.push(ChartWithNote::new(comparison_histogram(selected, styles, *kind), &note));
         }
@@ -388,10 +395,9 @@ fn distribution_charts(compared: &Compared, runs: &StyledRuns) -> Block {
     if !has_repeats {
         let intervals = intervals.filter(|_| compared.grouping().is_by_single_run);
         // Only cluster latencies are known by kind.
-        let kinds = if comparison.measure == Measure::Cluster { kinds } else { vec![None] };
+        let kinds = if measure == Measure::Cluster { kinds } else { vec![None] };
         for kind in kinds {
-            let curves =
-                comparison_percentile_chart(selected, styles, comparison.measure, intervals, kind);
+            let curves = comparison_percentile_chart(selected, styles, measure, intervals, kind);
             list.push(ChartWithNote::without_note(curves));
         }
     }
@@ -454,8 +460,7 @@ mod tests {
 
     #[test]
     fn collapses_simulation_parameters_only_next_to_real_runs() {
-        use fwit_analysis::run::compare::build_run_comparison;
-        use fwit_analysis::run::{sample::sample_run_view, view::Measure};
+        use fwit_analysis::run::sample::sample_run_view;
         let simulated = |name: &str| {
             let mut run = sample_run_view(name, 1.0);
             run.file.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
@@ -467,19 +472,9 @@ mod tests {
         let real = sample_run_view("a", 1.0);
         let sim = simulated("three regions");
         let other = simulated("busy leader");
-        let both = build_run_comparison(&[&real, &sim], &[], Measure::Cluster);
-        let (hidden, visible) = collapsed_and_visible_differences(&both);
+        let (hidden, visible) = collapsed_and_visible_differences(&[&real, &sim]);
         assert!(hidden.len() > 50 && visible.iter().any(|d| d.field == "cluster.dialect"));
         assert!(visible.iter().all(|d| !d.field.starts_with("cluster.sim.")), "{visible:?}");
-        assert_eq!(
-            collapsed_and_visible_differences(&build_run_comparison(
-                &[&sim, &other],
-                &[],
-                Measure::Cluster
-            ))
-            .0
-            .len(),
-            0
-        );
+        assert_eq!(collapsed_and_visible_differences(&[&sim, &other]).0, []);
     }
 }

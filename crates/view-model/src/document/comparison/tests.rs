@@ -2,7 +2,6 @@
 
 use fwit_analysis::checks::{Check, CheckKind};
 use fwit_analysis::grouping::labels::distinguishing_names;
-use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::link::decode_run_link;
 use fwit_analysis::run::operation_aliases::OperationAliases;
 use fwit_analysis::run::sample::sample_run_file;
@@ -49,10 +48,10 @@ fn compare_at(
     let runs = &Vec::from_iter(&parts);
     let names = distinguishing_names(whole_runs);
     let styles = &RunStyle::for_names(&names);
-    let comparison = &build_run_comparison(runs, &names, Measure::Cluster);
     comparison_document(ComparisonInput {
         grouping: None,
-        comparison,
+        measure: Measure::Cluster,
+        control: None,
         runs,
         whole_runs,
         styles,
