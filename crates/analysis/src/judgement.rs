@@ -28,7 +28,6 @@ pub mod standings;
 mod statistic;
 mod subject;
 pub mod trade_off;
-pub mod variants;
 pub mod work;
 
 pub use self::builder::EvidenceBuilder;

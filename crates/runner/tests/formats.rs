@@ -227,7 +227,7 @@ fn a_saved_experiment_keeps_its_verdict_and_explains_it_after_added_pairs() {
     file.extended.push(Default::default());
     let view = experiment::analyze_experiment(&file).unwrap();
     assert!(view.notes.concat().contains("need more pairs"), "{:?}", view.notes);
-    assert!(!view.headline.text.starts_with("No "), "{:?}", view.headline);
+    assert!(!view.comparisons[0].headline.starts_with("No "), "{}", view.comparisons[0].headline);
 }
 
 /// They are written anew from the periods whenever an experiment is opened.

@@ -5,10 +5,14 @@ pub mod change;
 pub mod changes;
 pub mod compared_runs;
 pub mod figures;
+pub mod finding;
 pub mod headline;
 pub mod input;
 pub mod json;
+pub mod ranking;
 mod run_style;
+pub(crate) mod steps;
+mod wording;
 
 #[cfg(test)]
 mod tests;

@@ -2,18 +2,15 @@
 
 use std::sync::Arc;
 
-use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver};
-use fwit_analysis::experiment::judged::{JudgedVariant, ReportedMetric};
+use fwit_analysis::experiment::Experiment;
+use fwit_analysis::experiment::judged::ReportedMetric;
 use fwit_analysis::experiment::view::{
     ExperimentProgress, ExperimentView, MetricComparison, PeriodView, ReportedVerdict,
 };
-use fwit_analysis::experiment::{Experiment, STICKINESS_PATHS};
 use fwit_analysis::grouping::Grouping;
-use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::sentence::Headline;
-use fwit_analysis::judgement::{Metric, Scope, Statistic};
-use fwit_analysis::run::view::{Measure, OperationKind, RunView};
+use fwit_analysis::run::view::{Measure, RunView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
@@ -27,10 +24,9 @@ use crate::charts::OptionalChart;
 use crate::charts::distributions::MIN_TAIL_SAMPLES;
 use crate::comparison::change::{CANT_TELL, ChangeDescription, NOT_COMPARABLE};
 use crate::comparison::compared_runs::RunStyle;
-use crate::comparison::headline::{ComparisonAnswer, subject_answer};
+use crate::comparison::headline::{ComparisonAnswer, experiment_answer};
 use crate::comparison::input::HeadlineInput;
 use crate::document::TableCell;
-use crate::run::checks::check_headline;
 use crate::run::duration_format::format_whole_seconds;
 use crate::run::endpoints::EndpointLabels;
 
@@ -62,25 +58,16 @@ pub(crate) fn variant_runs(view: &ExperimentView) -> Vec<&RunView> {
     runs.collect::<Option<_>>().unwrap_or_default()
 }
 
-/// In the words of the subject. `None` unless the corrected tests prove some change, because it
-/// also names figures whose tests are not corrected.
-pub(crate) fn answer_of_subject(
-    view: &ExperimentView,
-    table: &Comparison,
-) -> Option<ComparisonAnswer> {
-    let mut primaries = view.judged.variants.iter().flat_map(|variant| &variant.primaries);
-    let runs = &variant_runs(view);
-    if runs.is_empty() || !primaries.any(|metric| metric.tests.is_relevant_difference()) {
-        return None;
+/// `table` is the comparison of its variants.
+pub(crate) fn answer_of(view: &ExperimentView, table: &Comparison) -> ComparisonAnswer {
+    let (runs, names) = (&variant_runs(view), &table.grouping.names);
+    let input = HeadlineInput { table, runs, whole_runs: runs, names, measure: Measure::Cluster };
+    let mut answer = experiment_answer(input, view);
+    let labels = EndpointLabels::new(runs);
+    for line in [&mut answer.headline.text, &mut answer.headline.reason] {
+        *line = labels.apply_to(line);
     }
-    let names = &table.grouping.names;
-    subject_answer(HeadlineInput {
-        table,
-        runs,
-        whole_runs: runs,
-        names,
-        measure: Measure::Cluster,
-    })
+    answer
 }
 
 /// An e-value: `21`, `>1000`; a dash if there is none.
@@ -202,100 +189,8 @@ pub(crate) fn variant_percentile_chart(
     Ok(Some(Arc::new(PercentileChart::new(&title, axis, curves)?)))
 }
 
-/// Why the experiment ended without a verdict, or its most serious failed check, or else its verdict.
 pub fn experiment_headline(view: &ExperimentView) -> Headline {
-    let of_subject = with_comparison(view, |table| answer_of_subject(view, table));
-    let labels = EndpointLabels::new(&variant_runs(view));
-    let mut headline = of_subject.map_or_else(
-        || view.headline.clone(),
-        |ComparisonAnswer { headline: Headline { text, reason }, .. }| Headline {
-            text: labels.apply_to(&text),
-            reason: labels.apply_to(&reason),
-        },
-    );
-    if let [comparison] = &view.judged.variants[..] {
-        let reason = view.caveats.line(Cause::AssumedDirection).map(String::as_str);
-        let advice = reason.or(stickiness_recommendation(view, comparison)).unwrap_or_default();
-        let open_figures = std::mem::replace(&mut headline.reason, advice.into());
-        headline.add_reason(Some(open_figures).filter(|sentence| !sentence.is_empty()));
-    }
-    let is_outside_verdict = |check: &&Check| {
-        !matches!(
-            check.kind,
-            CheckKind::Comparison | CheckKind::BenchmarkNumbers | CheckKind::LoadCompleted
-        ) && check.waiver != Some(CheckWaiver::Baseline)
-    };
-    let checks = Vec::from_iter(view.checks.iter().filter(is_outside_verdict).cloned());
-    let is_worse =
-        |check: &Check| check.kind == CheckKind::Comparison && check.status == CheckStatus::Failed;
-    let early_end = view.problem.as_deref().filter(|_| !view.checks.iter().any(is_worse));
-    headline.below(early_end.map(condense_problem).or_else(|| check_headline(&checks)))
-}
-
-/// Explains in one line why a build exited: `B has ended (exit status: 3): no such disk.` The
-/// remaining lines of `problem` are the tail of the build's output.
-fn condense_problem(problem: &str) -> String {
-    let mut lines = problem.trim().lines();
-    let first = lines.next().unwrap_or_default();
-    match lines.next_back() {
-        Some(last) => {
-            let first_sentence = first.split(". ").next().unwrap_or(first);
-            format!("{first_sentence}: {}.", last.trim().trim_end_matches('.'))
-        }
-        None => format!("{}.", first.trim_end_matches('.')),
-    }
-}
-
-/// Whether a variant's clients stick to the leader. `None` unless that is all that it sets.
-fn is_sticky_variant(view: &ExperimentView, variant: usize) -> Option<bool> {
-    let changes = &view.variants.get(variant)?.changes;
-    if !changes.iter().all(|(path, _)| STICKINESS_PATHS.contains(&path.as_str())) {
-        return None;
-    }
-    let [disabling_path, _] = STICKINESS_PATHS;
-    let (_, is_disabled) = changes.iter().find(|(path, _)| path == disabling_path)?;
-    Some(is_disabled != "true")
-}
-
-/// Whether sticking to the leader has the lower median. `None` without a proven difference.
-struct StickinessEffect {
-    helps_reads: Option<bool>,
-    helps_writes: Option<bool>,
-}
-
-/// `None` unless the two variants differ only in whether clients stick to the leader.
-fn find_stickiness_effect(view: &ExperimentView, c: &JudgedVariant) -> Option<StickinessEffect> {
-    // With groups of clients, the headline has both sides of the decision.
-    if c.primaries.iter().any(|primary| c.is_split_by_clients(primary.metric())) {
-        return None;
-    }
-    let is_candidate_sticky = is_sticky_variant(view, 1)?;
-    if is_sticky_variant(view, 0)? == is_candidate_sticky {
-        return None;
-    }
-    let [helps_reads, helps_writes] = [OperationKind::Read, OperationKind::Write].map(|kind| {
-        let median = Metric::new(Statistic::Percentile(0.5), Scope::Kind(kind));
-        let tests = &c.primaries.iter().find(|primary| *primary.metric() == median)?.tests;
-        tests.is_relevant_difference().then_some(tests.improves == is_candidate_sticky)
-    });
-    Some(StickinessEffect { helps_reads, helps_writes })
-}
-
-/// It says nothing about a kind of operations without a proven difference, and advises only a
-/// routing that was measured.
-fn stickiness_recommendation(view: &ExperimentView, c: &JudgedVariant) -> Option<&'static str> {
-    let effect = find_stickiness_effect(view, c)?;
-    Some(match (effect.helps_reads, effect.helps_writes) {
-        (Some(true), Some(true)) => "Let clients stick to the leader.",
-        (Some(false), Some(false)) => "Don't let clients stick to the leader.",
-        (Some(false), Some(true)) => "Stickiness makes writes faster, but reads slower.",
-        (Some(true), Some(false)) => "Stickiness makes reads faster, but writes slower.",
-        (Some(true), None) => "Stickiness makes reads faster.",
-        (Some(false), None) => "Stickiness makes reads slower.",
-        (None, Some(true)) => "Stickiness makes writes faster.",
-        (None, Some(false)) => "Stickiness makes writes slower.",
-        (None, None) => return None,
-    })
+    with_comparison(view, |table| answer_of(view, table).headline)
 }
 
 /// Summarizes an experiment before its start, in one sentence.

@@ -22,9 +22,7 @@ use super::view::{
     VariantView,
 };
 use crate::checks::{Check, CheckKind, CheckStatus};
-use crate::judgement::sentence::{Headline, describe_open_figures};
-use crate::judgement::variants::{Variants, VariantsAnswer};
-use crate::judgement::{Conclusion, Metric, OverallFindings, OverallVerdict};
+use crate::judgement::{Metric, OverallFindings, OverallVerdict};
 use crate::run::summary;
 
 /// Computes the view of an experiment.
@@ -51,7 +49,6 @@ pub(super) fn analyze_among_others(
         curves.extend(variant_percentile_curves(index, &compared));
     }
     let metrics = primary_metrics(&file.margins);
-    let (headline, answer) = describe_experiment(file, &compared);
     let mut view = ExperimentView {
         checks: Vec::new(),
         is_benchmark: file.benchmark.is_some(),
@@ -73,7 +70,6 @@ pub(super) fn analyze_among_others(
         metrics: metrics.iter().map(|metric| (metric.name.clone(), unit_of(metric))).collect(),
         periods: build_period_views(file, &compared),
         drift: detect_drift_in_first_variant(file, &compared),
-        headline,
         caveats,
         notes,
         environment: Vec::from_iter(file.environment.clone()),
@@ -87,8 +83,8 @@ pub(super) fn analyze_among_others(
         judged: JudgedExperiment {
             period_metrics: metrics.into(),
             variants: compared.judged,
-            named_variant: answer.as_ref().map(|answer| answer.variant),
-            named_findings: answer.map(|answer| answer.findings).unwrap_or_default(),
+            standings: compared.standings,
+            benchmark_failure: None,
         },
         variants,
         curves,
@@ -139,36 +135,6 @@ fn build_period_views(file: &ExperimentFile, compared: &VariantComparisons) -> V
         });
     }
     views
-}
-
-/// The headline, and what it names among several variants.
-fn describe_experiment(
-    file: &ExperimentFile,
-    compared: &VariantComparisons,
-) -> (Headline, Option<VariantsAnswer>) {
-    let VariantComparisons { comparisons, judgements, pairs, .. } = compared;
-    match &comparisons[..] {
-        [first, ..] if comparisons.len() == 1 || pairs.is_empty() => {
-            let open = judgements.first().and_then(|judgement| {
-                describe_open_figures(Conclusion::new(&[judgement]), judgement)
-            });
-            let trade_off = compared.trade_offs.first().cloned().flatten();
-            let mut headline = trade_off.unwrap_or_else(|| Headline::new(&first.headline));
-            headline.add_reason(open);
-            (headline, None)
-        }
-        _ => {
-            let variants = Variants {
-                names: &Vec::from_iter(file.variants.iter().map(|variant| variant.name.clone())),
-                judgements: (1..).zip(judgements).collect(),
-                stale_shares: Vec::new(),
-            };
-            match variants.answer_with_lead(&compared.standings) {
-                Some(answer) => (answer.headline.clone(), Some(answer)),
-                None => (variants.headline_against_baseline(), None),
-            }
-        }
-    }
 }
 
 /// The percentiles at which the curves have points.

@@ -22,7 +22,6 @@ use crate::checks::CheckStatus::{Failed, NotChecked, Passed};
 use crate::checks::{Check, CheckKind, check_with_default_name};
 use crate::judgement::caveat::{Cause, Caveats};
 use crate::judgement::failures::judge_failed_periods;
-use crate::judgement::sentence::Headline;
 use crate::judgement::{DisplayUnit, EvidenceBuilder, Metric, Policy, Scope, Statistic, judge};
 use crate::run::columns::{BetterDirection, ValueUnit};
 use crate::run::view::Measure;
@@ -80,7 +79,7 @@ fn build_period_view(period: &BenchmarkPeriod, pairs: &[Sides<&BenchmarkPeriod>]
     }
 }
 
-/// Sets the view's comparison, headline and caveats, and returns the checks.
+/// Sets the view's comparison and caveats, and returns the checks.
 fn compare_benchmark_variants(
     file: &ExperimentFile,
     benchmark: &BenchmarkResults,
@@ -123,17 +122,18 @@ fn compare_benchmark_variants(
         });
         primaries.push(reported);
     }
-    view.headline = Headline::new(match failure {
+    let headline = match &failure {
         Some(failure) => format!("{} is worse: {failure}.", names.candidate),
         None if is_useless => "Not checked: the numbers can't show a difference.".into(),
         None => describe_comparison(file, pairs.len(), &judgement, names),
-    });
+    };
+    view.judged.benchmark_failure = failure;
     view.comparisons = vec![VariantComparison {
         client_groups: None,
         a: names.baseline.into(),
         b: names.candidate.into(),
         variant: 1,
-        headline: view.headline.text.clone(),
+        headline,
         warnings: caveats.lines(),
         orders: tests.permutations.order_counts(),
         excluded,
@@ -142,11 +142,8 @@ fn compare_benchmark_variants(
         control: Vec::new(),
         shift: Vec::new(),
     }];
-    view.judged.variants = vec![JudgedVariant {
-        primaries,
-        named_in_headlines: judgement.metrics,
-        ..Default::default()
-    }];
+    view.judged.variants =
+        vec![JudgedVariant { primaries, shown: judgement, ..Default::default() }];
     view.caveats.extend(caveats);
     Ok(checks)
 }

@@ -9,8 +9,7 @@ use super::judged::ReportedMetric;
 use super::paired::{PairTests, PairedValues, TestedMetric};
 use crate::judgement::by_clients::{ChangedClients, VerdictsByClients};
 use crate::judgement::metric_choice::for_client_groups;
-use crate::judgement::sentence::Headline;
-use crate::judgement::trade_off::TradeOff;
+use crate::judgement::trade_off::TradeOffEvidence;
 use crate::judgement::{
     ChosenMetric, EvidenceBuilder, Judgement, Metric, Policy, Statistic, judge,
 };
@@ -29,7 +28,8 @@ pub(super) struct JudgedGroups {
     pub report: ClientGroupComparison,
     /// Without medians across groups.
     pub judgement: Judgement,
-    pub trade_off: Option<Headline>,
+    /// The sentence for the file.
+    pub trade_off: Option<String>,
 }
 
 impl GroupsOfVariants {
@@ -116,15 +116,14 @@ impl GroupsOfVariants {
             metrics: ReportedMetric::to_file(&metrics),
             changed_clients: changed_clients.collect(),
         };
-        let trade_off = TradeOff {
-            name: tests.variants.b,
+        let trade_off = TradeOffEvidence {
             judgement: &judgement,
             of_all,
             clients,
             is_throughput_apart: false,
             stale_share: None,
         };
-        let trade_off = trade_off.headline().map(|(headline, _)| headline);
+        let trade_off = trade_off.find().map(|it| it.describe(tests.variants.b));
         Ok(JudgedGroups { metrics, report, judgement, trade_off })
     }
 }

@@ -30,7 +30,7 @@ use super::paired::{PairTests, PairedValues, TestedMetric, to_ratios};
 use super::view::{MetricUnit, VariantComparison};
 use crate::checks::Check;
 use crate::judgement::caveat::{Cause, Caveats};
-use crate::judgement::sentence::{Headline, describe_conclusion};
+use crate::judgement::sentence::{describe_conclusion, describe_too_few_pairs};
 use crate::judgement::standings::Standings;
 use crate::judgement::work::{OutcomeShift, ResponseCounts, RunResponses};
 use crate::judgement::{
@@ -46,10 +46,6 @@ pub struct VariantComparisons {
     pub comparisons: Vec<VariantComparison>,
     /// One for each comparison, which is written from it.
     pub(super) judged: Vec<JudgedVariant>,
-    /// One for each comparison, without medians across groups of clients.
-    pub(super) judgements: Vec<Judgement>,
-    /// One for each comparison.
-    pub(super) trade_offs: Vec<Option<Headline>>,
     /// Empty for two variants, and while the experiment is in progress.
     pub(super) standings: Standings,
     pub(super) checks: Vec<Check>,
@@ -212,10 +208,8 @@ impl VariantComparisons {
             client_groups = Some(groups.report);
             judged.by_clients = groups.metrics;
         }
-        judged.named_in_headlines.clone_from(&judgement.metrics);
-        judged.responses.clone_from(&judgement.responses);
-        let headline = match &trade_off {
-            Some(headline) => headline.text.clone(),
+        let headline = match trade_off {
+            Some(headline) => headline,
             None => describe_comparison(file, self.pairs.len(), &judgement, names),
         };
         let orders = tests.permutations.order_counts();
@@ -247,9 +241,7 @@ impl VariantComparisons {
         self.checks.extend(checks);
         self.caveats.extend(warnings);
         self.comparisons.push(comparison);
-        self.judged.push(judged);
-        self.judgements.push(judgement);
-        self.trade_offs.push(trade_off);
+        self.judged.push(JudgedVariant { shown: judgement, ..judged });
         Ok(())
     }
 
@@ -340,9 +332,10 @@ pub(super) fn describe_comparison(
 ) -> String {
     let needed = min_pairs_for_significance(file.variants.len());
     match Conclusion::new(&[judgement]) {
-        _ if pairs == 0 => "No pair of periods was finished, so there is no result.".into(),
-        Conclusion::Undecided if pairs < needed as usize => {
-            format!("Not enough pairs for a verdict: {pairs} of {needed}.")
+        conclusion
+            if pairs == 0 || conclusion == Conclusion::Undecided && pairs < needed as usize =>
+        {
+            describe_too_few_pairs(pairs as u32, needed)
         }
         conclusion => describe_conclusion(conclusion, names, ""),
     }

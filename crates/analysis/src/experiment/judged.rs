@@ -4,7 +4,8 @@ use fwit_quantities::sides::Sides;
 use serde::{Deserialize, Serialize};
 
 use super::format::MetricComparison;
-use crate::judgement::{JudgedMetric, Metric, Statistic};
+use crate::judgement::standings::Standings;
+use crate::judgement::{JudgedMetric, Judgement, Metric, Statistic};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct JudgedExperiment {
@@ -12,10 +13,10 @@ pub struct JudgedExperiment {
     pub period_metrics: Vec<Metric>,
     /// One for each variant after the first.
     pub variants: Vec<JudgedVariant>,
-    /// The index of the variant that the headline names among several.
-    pub named_variant: Option<usize>,
-    /// The figures of that variant that the headline names.
-    pub named_findings: Vec<JudgedMetric>,
+    /// Empty for two variants.
+    pub standings: Standings,
+    /// If a benchmark fails with the candidate alone, the detail of that check.
+    pub benchmark_failure: Option<String>,
 }
 
 /// A variant against the first.
@@ -29,16 +30,14 @@ pub struct JudgedVariant {
     pub control: Vec<ReportedMetric>,
     /// The medians of each group of clients, and the spread.
     pub by_clients: Vec<ReportedMetric>,
-    /// They have no median that hides a group of clients.
-    pub named_in_headlines: Vec<JudgedMetric>,
-    /// The shares of errors and other cheap responses that have changed.
-    pub responses: Vec<JudgedMetric>,
+    /// What a headline may state. It has no median that hides a group of clients.
+    pub shown: Judgement,
 }
 
 impl JudgedVariant {
     /// Whether the groups of clients have changed differently in this metric of all clients.
     pub fn is_split_by_clients(&self, whole: &Metric) -> bool {
-        self.named_in_headlines.iter().any(|judged| judged.estimate.metric.is_part_of(whole))
+        self.shown.metrics.iter().any(|judged| judged.estimate.metric.is_part_of(whole))
     }
 
     /// The primary metrics, with the groups' own in place of a median across them, and the spread.

@@ -12,7 +12,6 @@ use serde::{Deserialize, Serialize};
 use super::judged::{JudgedExperiment, only_between_threads};
 use crate::environment::marks_simulation;
 use crate::judgement::caveat::{Cause, Caveats};
-use crate::judgement::sentence::Headline;
 use crate::run::view::{RunEndReason, RunView};
 
 pub use super::format::{
@@ -132,8 +131,6 @@ pub struct ExperimentView {
     pub drift: Vec<DriftView>,
     /// Percentile curves.
     pub curves: Vec<PercentileCurveView>,
-    /// The verdict on all variants, whatever the checks say.
-    pub headline: Headline,
     pub caveats: Caveats,
     /// The lines of the caveats that are not among the warnings of the comparisons.
     pub notes: Vec<String>,
@@ -149,6 +146,12 @@ pub struct ExperimentView {
 }
 
 impl ExperimentView {
+    /// Whether the corrected tests prove a difference that may be larger than its margin.
+    pub fn has_relevant_difference(&self) -> bool {
+        let mut primaries = self.judged.variants.iter().flat_map(|variant| &variant.primaries);
+        primaries.any(|metric| metric.tests.is_relevant_difference())
+    }
+
     /// Whether a figure is undecided because of the browser.
     pub fn is_limited_by_browser(&self) -> bool {
         self.caveats.line(Cause::ClientDelay).is_some()

@@ -65,20 +65,6 @@ impl Caveats {
     pub fn lines(&self) -> Vec<String> {
         self.0.values().cloned().collect()
     }
-
-    /// Removes the line that explains why a comparison has no verdict.
-    pub fn take_explanation(&mut self, reason: Reason) -> Option<String> {
-        match reason {
-            Reason::Responses(_) => {
-                self.0.remove(&Cause::OtherResponses);
-                self.0.remove(&Cause::LeftoverKeys)
-            }
-            Reason::Mix => self.0.remove(&Cause::Mix),
-            Reason::UnsentLoad => self.0.remove(&Cause::UnsentLoad),
-            Reason::FailuresInLatency => self.0.remove(&Cause::FailuresInLatency),
-            _ => None,
-        }
-    }
 }
 
 /// The most serious comes first.
@@ -146,6 +132,17 @@ pub enum Cause {
 }
 
 impl Cause {
+    /// The caveat that can explain why a comparison has no verdict.
+    pub fn explaining(reason: Reason) -> Option<Cause> {
+        match reason {
+            Reason::Responses(_) => Some(Cause::LeftoverKeys),
+            Reason::Mix => Some(Cause::Mix),
+            Reason::UnsentLoad => Some(Cause::UnsentLoad),
+            Reason::FailuresInLatency => Some(Cause::FailuresInLatency),
+            _ => None,
+        }
+    }
+
     /// `None` unless warnings of this kind have a caveat of their own.
     pub fn from_warning(kind: WarningKind) -> Option<Cause> {
         match kind {

@@ -48,6 +48,9 @@ pub struct Comparison<'a> {
     /// median.
     #[serde(skip)]
     pub displayed: Statistic,
+    /// Whether the evidence is an experiment's pairs of periods.
+    #[serde(skip)]
+    pub is_of_pairs: bool,
     /// The same rows and groups of runs, with the latencies of each group of clients, and the spread.
     #[serde(
         rename = "client_groups",
@@ -177,6 +180,7 @@ impl<'a> Comparison<'a> {
         Comparison {
             grouping,
             displayed: metrics[0].statistic,
+            is_of_pairs: false,
             metrics,
             roles,
             cells,
@@ -325,7 +329,7 @@ fn serialize_is_exact<S: serde::Serializer>(errors: &ErrorCount, to: S) -> Resul
 }
 
 fn serialize_work<S: serde::Serializer>(judgement: &Judgement, to: S) -> Result<S::Ok, S::Error> {
-    judgement.work.serialize(to)
+    judgement.work.to_json().serialize(to)
 }
 
 /// A capacity search overloads the cluster on purpose.

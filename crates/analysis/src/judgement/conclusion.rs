@@ -211,7 +211,7 @@ impl<'a> Conclusion<'a> {
 
     /// For choosing among the conclusions of several variants or steps. A change has a weight of at
     /// least 0, and the other numbers only set an order below that.
-    pub(super) fn importance(self) -> f64 {
+    pub fn importance(self) -> f64 {
         match self {
             Conclusion::Changed { first, .. } => first.weight(),
             Conclusion::NotComparable(..) | Conclusion::Masked(..) => 0.0,
@@ -317,7 +317,7 @@ impl Judgement {
     }
 
     /// An unproven change that is too large to omit when a variant is called the best.
-    pub(super) fn possible_broad_cost(&self) -> Option<&JudgedMetric> {
+    pub fn possible_broad_cost(&self) -> Option<&JudgedMetric> {
         most_important(
             self.unproven_regressions()
                 .filter(|judged| judged.is_decisive() && is_large_change(judged.estimate.ratio)),

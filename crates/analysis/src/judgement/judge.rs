@@ -144,7 +144,7 @@ impl JudgedMetric {
     }
 }
 
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Judgement {
     pub work: WorkDifference,
     /// One for each estimate, in their order.

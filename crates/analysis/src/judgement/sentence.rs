@@ -94,8 +94,15 @@ pub fn describe_conclusion(conclusion: Conclusion, names: Sides<&str>, place: &s
     }
 }
 
+pub fn describe_too_few_pairs(finished: u32, needed: u32) -> String {
+    match finished {
+        0 => "No pair of periods was finished, so there is no result.".into(),
+        _ => format!("Not enough pairs for a verdict: {finished} of {needed}."),
+    }
+}
+
 /// `in p50 and throughput`, or `overall` if only single operations have no verdict.
-pub(super) fn describe_scope(judgement: &Judgement) -> String {
+pub fn describe_scope(judgement: &Judgement) -> String {
     if !judgement.lacks_broad_figure() {
         return "overall".into();
     }

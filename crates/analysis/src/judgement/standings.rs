@@ -5,11 +5,12 @@
 //! If every variant is behind another in something, there is a trade-off.
 
 use fwit_quantities::sides::Sides;
+use serde::{Deserialize, Serialize};
 
 use super::conclusion::{Conclusion, most_important};
 use super::judge::{JudgedMetric, Judgement, Outcome};
 
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub enum Lead {
     /// No variant is clearly ahead of another.
     #[default]
@@ -21,7 +22,7 @@ pub enum Lead {
 }
 
 /// What a variant is better in.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Advantage {
     pub variant: usize,
     /// The variant that is behind.
@@ -30,7 +31,7 @@ pub struct Advantage {
     pub cost: Box<JudgedMetric>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Standings {
     pub lead: Lead,
     /// The variants, by how many rivals are ahead of them.

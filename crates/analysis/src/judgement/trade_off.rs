@@ -1,14 +1,13 @@
-//! The headline of a comparison in which groups of clients fare differently: the gain, and its price.
+//! Finds the gain and its price in a comparison whose groups of clients fare differently.
 
 use fwit_quantities::sides::Sides;
-use fwit_quantities::units::capitalize;
 use fwit_run_file::text_format::format_percent;
 
 use super::by_clients::{ChangedClients, NAMED_FACTOR};
 use super::conclusion::{Conclusion, most_important};
 use super::judge::{JudgedMetric, Judgement, Outcome};
 use super::metric::Metric;
-use super::sentence::{Headline, sentence_end};
+use super::sentence::sentence_end;
 use super::statistic::{Scope, Statistic};
 use crate::grouping::labels::capitalize_generated;
 use crate::run::client_groups::{ClientGroups, Requests, format_medians_ms};
@@ -17,16 +16,11 @@ use crate::run::view::{OperationKind, RunView};
 
 /// One median stands for groups whose own differ by less.
 const MAX_EVEN_RATIO: f64 = 1.25;
-const SCOPES: [(Scope, &str); 3] = [
-    (Scope::Kind(OperationKind::Read), "reads"),
-    (Scope::Kind(OperationKind::Write), "writes"),
-    (Scope::All, "requests"),
-];
+const SCOPES: [Scope; 3] =
+    [Scope::Kind(OperationKind::Read), Scope::Kind(OperationKind::Write), Scope::All];
 
 #[derive(Clone, Copy, Debug)]
-pub struct TradeOff<'a> {
-    /// Of the candidate.
-    pub name: &'a str,
+pub struct TradeOffEvidence<'a> {
     /// Without medians across groups.
     pub judgement: &'a Judgement,
     /// With them.
@@ -38,35 +32,63 @@ pub struct TradeOff<'a> {
     pub stale_share: Option<f64>,
 }
 
+#[derive(Clone, Debug)]
+pub struct TradeOff<'a> {
+    /// Those of the headline.
+    named: Vec<Clause<'a>>,
+    pub further: Vec<Clause<'a>>,
+    /// Set if these requests have become even at the cost of all clients, and nothing further is a gain.
+    pub nobody_faster_in: Option<Scope>,
+}
+
 /// A gain or a price.
-struct Clause<'a> {
-    subject: String,
-    predicate: String,
+#[derive(Clone, Debug)]
+pub struct Clause<'a> {
+    statement: Statement,
     is_gain: bool,
     /// Whether the headline has it, whatever else there is to say.
     is_required: bool,
-    findings: Vec<&'a JudgedMetric>,
+    /// The largest change comes first.
+    figures: Vec<&'a JudgedMetric>,
 }
 
-impl<'a> TradeOff<'a> {
-    /// With the findings that it names. `None` if no group has changed, or if failures matter more.
-    pub fn headline(&self) -> Option<(Headline, Vec<JudgedMetric>)> {
+/// Times are in µs.
+#[derive(Clone, Debug)]
+enum Statement {
+    /// The medians of these requests have changed, for so many clients if they are in groups.
+    Medians(Scope, Option<ChangedClients>),
+    /// Its only figure has changed.
+    Figure,
+    StaleReads(f64),
+    PeaksOfReads([f64; 2]),
+    Split(Scope, Vec<f64>),
+    /// `from` is empty unless the earlier medians are named.
+    Even {
+        scope: Scope,
+        at: f64,
+        from: Vec<f64>,
+    },
+}
+
+impl<'a> TradeOffEvidence<'a> {
+    /// `None` if no group has changed, or if failures matter more.
+    pub fn find(&self) -> Option<TradeOff<'a>> {
         let Conclusion::Changed { first, .. } = Conclusion::new(&[self.judgement]) else {
             return None;
         };
         let mut clauses = self.list_latency_changes();
         let has_group = clauses
             .iter()
-            .flat_map(|clause| &clause.findings)
+            .flat_map(|clause| &clause.figures)
             .any(|judged| judged.estimate.metric.clients.is_some());
         if !has_group || first.estimate.metric.counts_failures() || self.judgement.work.has_rise() {
             return None;
         }
-        clauses.extend(self.describe_throughput());
-        clauses.extend(self.describe_stale_reads());
-        clauses.extend(self.describe_peaks());
-        self.add_other_findings(&mut clauses, first);
-        let evenness = self.add_evenness(&mut clauses);
+        clauses.extend(self.find_throughput());
+        clauses.extend(self.find_stale_reads());
+        clauses.extend(self.find_peaks());
+        self.add_other_figures(&mut clauses, first);
+        let nobody_faster_in = self.add_evenness(&mut clauses);
 
         // Without a price, the headline has room for the throughput.
         if clauses.iter().all(|clause| clause.is_gain) {
@@ -82,21 +104,9 @@ impl<'a> TradeOff<'a> {
                 clause.is_required = true;
             }
         }
-        let (named, others): (Vec<_>, Vec<_>) =
-            clauses.into_iter().partition(|clause| clause.is_required);
-        let findings = || named.iter().flat_map(|clause| &clause.findings).copied();
-        let text = format!(
-            "{}: {}{}",
-            capitalize_generated(self.name),
-            join(&named),
-            sentence_end(findings())
-        );
-        let reason = match evenness {
-            Some(sentence) if others.iter().all(|clause| !clause.is_gain) => sentence,
-            _ if others.is_empty() => String::new(),
-            _ => capitalize(&join(&others)) + ".",
-        };
-        Some((Headline { text, reason }, findings().cloned().collect()))
+        let (named, further): (Vec<_>, Vec<_>) = clauses.into_iter().partition(|it| it.is_required);
+        let nobody_faster_in = nobody_faster_in.filter(|_| further.iter().all(|it| !it.is_gain));
+        Some(TradeOff { named, further, nobody_faster_in })
     }
 
     /// That of all clients, or those of the groups.
@@ -108,162 +118,99 @@ impl<'a> TradeOff<'a> {
     /// The largest comes first.
     fn list_latency_changes(&self) -> Vec<Clause<'a>> {
         let mut clauses = Vec::new();
-        for (scope, subject) in &SCOPES {
-            clauses.extend(
-                [Outcome::Better, Outcome::Worse]
-                    .into_iter()
-                    .filter_map(|outcome| self.describe_latency(scope, subject, outcome)),
-            );
+        for scope in &SCOPES {
+            let outcomes = [Outcome::Better, Outcome::Worse].into_iter();
+            clauses.extend(outcomes.filter_map(|outcome| self.find_medians_with(scope, outcome)));
         }
-        let size = |clause: &Clause| clause.findings[0].estimate.size();
+        let size = |clause: &Clause| clause.figures[0].estimate.size();
         clauses.sort_by(|a, b| size(b).total_cmp(&size(a)));
         clauses
     }
 
-    /// `reads are 75× slower for 3 of 12 clients`.
-    fn describe_latency(
-        &self,
-        scope: &Scope,
-        subject: &str,
-        outcome: Outcome,
-    ) -> Option<Clause<'a>> {
-        let mut findings = self.medians_of(scope);
-        findings.retain(|judged| judged.verdict.outcome() == outcome);
-        findings.sort_by(|a, b| b.estimate.size().total_cmp(&a.estimate.size()));
-        let largest = *findings.first()?;
-        let size = match largest.verdict.bound() {
-            _ if findings.len() == 1 => largest.describe_size("at least "),
-            Some(_) => largest.comparative().into(),
-            None => format!("up to {}", largest.describe_size("")),
-        };
-        let is_gain = outcome == Outcome::Better;
-        let counts =
-            ChangedClients::count(self.judgement, &largest.estimate.metric, self.clients.baseline);
-        let clients = counts.map(|counts| {
-            format!(
-                " for {} clients",
-                counts.describe_share(if is_gain { counts.faster } else { counts.slower })
-            )
-        });
+    fn find_medians_with(&self, scope: &Scope, outcome: Outcome) -> Option<Clause<'a>> {
+        let mut figures = self.medians_of(scope);
+        figures.retain(|judged| judged.verdict.outcome() == outcome);
+        figures.sort_by(|a, b| b.estimate.size().total_cmp(&a.estimate.size()));
+        let largest = &figures.first()?.estimate;
+        let counts = ChangedClients::count(self.judgement, &largest.metric, self.clients.baseline);
         Some(Clause {
-            subject: subject.into(),
-            predicate: format!("are {size}{}", clients.unwrap_or_default()),
-            is_gain,
-            is_required: largest.estimate.ratio >= NAMED_FACTOR,
-            findings,
+            statement: Statement::Medians(scope.clone(), counts),
+            is_gain: outcome == Outcome::Better,
+            is_required: largest.ratio >= NAMED_FACTOR,
+            figures,
         })
     }
 
-    fn describe_throughput(&self) -> Option<Clause<'a>> {
-        let judged = self
-            .judgement
-            .metrics
-            .iter()
-            .find(|judged| judged.estimate.metric.statistic == Statistic::Throughput)?;
-        let estimate = &judged.estimate;
-        let verb = match judged.verdict.outcome() {
-            Outcome::Better | Outcome::Worse => "is",
-            Outcome::Undecided
-                if self.is_throughput_apart && estimate.size() >= estimate.metric.log_margin() =>
-            {
-                "looks"
-            }
-            _ => return None,
-        };
-        Some(Clause::from_finding(judged, verb))
+    fn find_throughput(&self) -> Option<Clause<'a>> {
+        let mut all = self.judgement.metrics.iter();
+        let judged =
+            all.find(|judged| judged.estimate.metric.statistic == Statistic::Throughput)?;
+        let looks_changed = judged.verdict.outcome() == Outcome::Undecided
+            && self.is_throughput_apart
+            && judged.estimate.size() >= judged.estimate.metric.log_margin();
+        (judged.verdict.is_change() || looks_changed).then(|| Clause::of_figure(judged))
     }
 
-    fn describe_stale_reads(&self) -> Option<Clause<'a>> {
+    fn find_stale_reads(&self) -> Option<Clause<'a>> {
         let share = self.stale_share.filter(|share| *share > 0.0)?;
-        Some(Clause {
-            subject: format!("{} of the reads", format_percent(share)),
-            predicate: "are stale".into(),
-            is_gain: false,
-            is_required: true,
-            findings: Vec::new(),
-        })
+        Some(Clause::required_price(Statement::StaleReads(share)))
     }
 
     /// Clients that had a fast node pay with half of their reads, which no median shows.
-    fn describe_peaks(&self) -> Option<Clause<'a>> {
+    fn find_peaks(&self) -> Option<Clause<'a>> {
         let peaks = self.clients.candidate.peaks_us(Requests::READS)?;
-        Some(Clause {
-            subject: "reads".into(),
-            predicate: format!("take {} ms for every client", format_medians_ms(&peaks)),
-            is_gain: false,
-            is_required: true,
-            findings: Vec::new(),
-        })
+        Some(Clause::required_price(Statement::PeaksOfReads(peaks)))
     }
 
     /// A tail or a single operation, if it is the `first` finding or the only price.
-    fn add_other_findings(&self, clauses: &mut Vec<Clause<'a>>, first: &'a JudgedMetric) {
-        if clauses.iter().all(|clause| !clause.findings.contains(&first)) {
-            clauses.insert(0, Clause::from_finding(first, "is"));
+    fn add_other_figures(&self, clauses: &mut Vec<Clause<'a>>, first: &'a JudgedMetric) {
+        if clauses.iter().all(|clause| !clause.figures.contains(&first)) {
+            clauses.insert(0, Clause::of_figure(first));
         }
         if clauses.iter().all(|clause| clause.is_gain) {
             let costs = self.judgement.metrics.iter().filter(|judged| {
                 judged.verdict.outcome() == Outcome::Worse && judged.estimate.metric.is_latency()
             });
-            clauses.extend(most_important(costs).map(|cost| Clause::from_finding(cost, "is")));
+            clauses.extend(most_important(costs).map(Clause::of_figure));
         }
     }
 
-    /// Adds that the groups of reads have merged or arisen. Returns a second line if all their clients
+    /// Adds that the groups of reads have merged or arisen. Returns their requests if all clients
     /// have paid for the former.
-    fn add_evenness(&self, clauses: &mut Vec<Clause<'a>>) -> Option<String> {
+    fn add_evenness(&self, clauses: &mut Vec<Clause<'a>>) -> Option<Scope> {
         let is_of_groups = |clause: &&Clause| {
-            clause.findings.iter().any(|judged| judged.estimate.metric.is_of_spread())
+            clause.figures.iter().any(|judged| judged.estimate.metric.is_of_spread())
         };
-        let changed = clauses.iter().find(is_of_groups)?;
-        let subject = changed.subject.clone();
-        let metric = &changed.findings[0].estimate.metric;
-        let groups = self.medians_of(&metric.scope);
-        let medians = self.clients.map(|side| side.medians_us(metric.scope.requests()));
-        let findings = changed.findings.clone();
-        if medians.baseline.is_empty() && !medians.candidate.is_empty() {
-            let levels = format_medians_ms(&medians.candidate);
-            let predicate = match medians.candidate.len() {
-                2 => format!("split into {} ms", levels.replace(" or ", " and ")),
-                count => format!("split into {count} groups, from {levels} ms"),
-            };
-            clauses.push(Clause {
-                subject,
-                predicate,
-                is_gain: false,
-                is_required: false,
-                findings,
-            });
+        let figures = clauses.iter().find(is_of_groups)?.figures.clone();
+        let Metric { scope, margin, .. } = &figures[0].estimate.metric;
+        let groups = self.medians_of(scope);
+        let Sides { baseline: before, candidate: after } =
+            self.clients.map(|side| side.medians_us(scope.requests()));
+        if before.is_empty() && !after.is_empty() {
+            let statement = Statement::Split(scope.clone(), after);
+            clauses.push(Clause { statement, is_gain: false, is_required: false, figures });
             return None;
         }
-
         let after_us = groups.iter().map(|group| group.estimate.values.candidate);
         let is_even = after_us.clone().fold(0.0, f64::max)
             <= MAX_EVEN_RATIO * after_us.fold(f64::INFINITY, f64::min);
-        if medians.baseline.is_empty()
-            || !medians.candidate.is_empty()
-            || groups.len() < 2
-            || !is_even
-        {
+        if before.is_empty() || !after.is_empty() || groups.len() < 2 || !is_even {
             return None;
         }
-        let level = format_medians_ms(&[self.median_of_candidate_us(&metric.scope)?]);
-        let mut predicate = format!("even out at {level} ms");
-        let is_nobody_faster = groups.iter().all(|group| group.estimate.ratio > 1.0);
-        let is_lower_throughput = |clause: &Clause| !clause.is_gain && clause.is_throughput();
-        let is_each_slower = groups.iter().all(|group| group.estimate.ratio > 1.0 + metric.margin);
-        if is_each_slower
-            && let Some(throughput) = clauses.iter_mut().find(|clause| is_lower_throughput(clause))
+        let at = self.median_of_candidate_us(scope)?;
+        let mut from = Vec::new();
+        if groups.iter().all(|group| group.estimate.ratio > 1.0 + margin)
+            && let Some(throughput) =
+                clauses.iter_mut().find(|it| !it.is_gain && it.is_throughput())
         {
             // The earlier medians say what each group pays, and leave room for the throughput.
             throughput.is_required = true;
-            predicate += &format!(" (from {})", format_medians_ms(&medians.baseline));
-            clauses.retain(|clause| clause.subject != subject);
+            from = before;
+            clauses.retain(|clause| clause.requests() != Some(scope));
         }
-        let sentence = format!("More even, but no client's {subject} are faster.");
-        clauses
-            .insert(0, Clause { subject, predicate, is_gain: true, is_required: true, findings });
-        is_nobody_faster.then_some(sentence)
+        let statement = Statement::Even { scope: scope.clone(), at, from };
+        clauses.insert(0, Clause { statement, is_gain: true, is_required: true, figures });
+        groups.iter().all(|group| group.estimate.ratio > 1.0).then(|| scope.clone())
     }
 
     fn median_of_candidate_us(&self, scope: &Scope) -> Option<f64> {
@@ -275,24 +222,108 @@ impl<'a> TradeOff<'a> {
     }
 }
 
-impl<'a> Clause<'a> {
-    fn is_throughput(&self) -> bool {
-        self.findings.iter().any(|it| it.estimate.metric.statistic == Statistic::Throughput)
+impl<'a> TradeOff<'a> {
+    /// Those that its headline names.
+    pub fn figures(&self) -> impl Iterator<Item = &'a JudgedMetric> {
+        self.named.iter().flat_map(|clause| &clause.figures).copied()
     }
 
-    fn from_finding(judged: &'a JudgedMetric, verb: &str) -> Clause<'a> {
-        Clause {
-            subject: judged.estimate.metric.subject(),
-            predicate: format!("{verb} {}", judged.describe_size("at least ")),
-            is_gain: judged.estimate.looks_better(),
-            is_required: false,
-            findings: vec![judged],
+    /// Experiment files store this sentence. `name` is that of the candidate.
+    pub fn describe(&self, name: &str) -> String {
+        let (name, end) = (capitalize_generated(name), sentence_end(self.figures()));
+        format!("{name}: {}{end}", describe_clauses(&self.named))
+    }
+}
+
+impl<'a> Clause<'a> {
+    fn of_figure(judged: &'a JudgedMetric) -> Clause<'a> {
+        let is_gain = judged.estimate.looks_better();
+        Clause { statement: Statement::Figure, is_gain, is_required: false, figures: vec![judged] }
+    }
+
+    fn required_price(statement: Statement) -> Clause<'a> {
+        Clause { statement, is_gain: false, is_required: true, figures: Vec::new() }
+    }
+
+    fn is_throughput(&self) -> bool {
+        self.figures.iter().any(|it| it.estimate.metric.statistic == Statistic::Throughput)
+    }
+
+    /// The requests whose medians it is about.
+    fn requests(&self) -> Option<&Scope> {
+        match &self.statement {
+            Statement::Medians(scope, _)
+            | Statement::Split(scope, _)
+            | Statement::Even { scope, .. } => Some(scope),
+            Statement::PeaksOfReads(_) => Some(&Scope::Kind(OperationKind::Read)),
+            Statement::Figure | Statement::StaleReads(_) => None,
+        }
+    }
+
+    /// Without the subject if it is about the medians of some requests.
+    fn describe(&self) -> String {
+        match &self.statement {
+            Statement::Medians(_, counts) => {
+                let largest = self.figures[0];
+                let size = match largest.verdict.bound() {
+                    _ if self.figures.len() == 1 => largest.describe_size("at least "),
+                    Some(_) => largest.comparative().into(),
+                    None => format!("up to {}", largest.describe_size("")),
+                };
+                let share = counts
+                    .map(|it| it.describe_share(if self.is_gain { it.faster } else { it.slower }));
+                format!(
+                    "are {size}{}",
+                    share.map(|it| format!(" for {it} clients")).unwrap_or_default()
+                )
+            }
+            Statement::Figure => {
+                let judged = self.figures[0];
+                let verb = if judged.verdict.is_change() { "is" } else { "looks" };
+                format!(
+                    "{} {verb} {}",
+                    judged.estimate.metric.subject(),
+                    judged.describe_size("at least ")
+                )
+            }
+            Statement::StaleReads(share) => {
+                format!("{} of the reads are stale", format_percent(*share))
+            }
+            Statement::PeaksOfReads(peaks) => {
+                format!("take {} ms for every client", format_medians_ms(peaks))
+            }
+            Statement::Split(_, medians) => match medians[..] {
+                [fast, slow] => format!(
+                    "split into {} and {} ms",
+                    format_medians_ms(&[fast]),
+                    format_medians_ms(&[slow])
+                ),
+                _ => format!(
+                    "split into {} groups, from {} ms",
+                    medians.len(),
+                    format_medians_ms(medians)
+                ),
+            },
+            Statement::Even { at, from, .. } => {
+                let from =
+                    (!from.is_empty()).then(|| format!(" (from {})", format_medians_ms(from)));
+                format!("even out at {} ms{}", format_medians_ms(&[*at]), from.unwrap_or_default())
+            }
         }
     }
 }
 
+/// `reads`, `writes` or `requests`.
+pub fn plural_of(scope: &Scope) -> &'static str {
+    match scope {
+        Scope::Kind(OperationKind::Read) => "reads",
+        Scope::Kind(_) => "writes",
+        Scope::All | Scope::Operation(_) => "requests",
+    }
+}
+
 /// The gains, and then their prices. A subject is not repeated.
-fn join(clauses: &[Clause]) -> String {
+pub fn describe_clauses(clauses: &[Clause]) -> String {
     let (gains, prices): (Vec<_>, Vec<_>) = clauses.iter().partition(|clause| clause.is_gain);
     let mut text = String::new();
     let mut previous: Option<&Clause> = None;
@@ -308,10 +339,12 @@ fn join(clauses: &[Clause]) -> String {
                 ", and "
             };
         }
-        if previous.is_none_or(|previous| previous.subject != clause.subject) {
-            text += &format!("{} ", clause.subject);
+        if let Some(scope) = clause.requests()
+            && previous.and_then(Clause::requests) != Some(scope)
+        {
+            text += &format!("{} ", plural_of(scope));
         }
-        text += &clause.predicate;
+        text += &clause.describe();
         previous = Some(clause);
     }
     text

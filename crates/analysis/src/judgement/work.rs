@@ -14,40 +14,58 @@ use super::statistic::{ResponseClass, Scope};
 use crate::run::view::{RunFile, RunView};
 
 /// In which ways B has done other work than A.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct WorkDifference {
     /// The large shifts. Rises come first, then those of all operations, then the largest.
     pub shifts: Vec<OutcomeShift>,
     /// The uneven and the slight rises, in the same order.
-    #[serde(skip)]
     pub lesser_rises: Vec<OutcomeShift>,
     /// Nothing else depends on them, because runs with many errors have some by chance.
-    #[serde(skip)]
     pub unproven_rises: Vec<OutcomeShift>,
     /// Each rise of the share of errors, proven or not, in all requests or in an operation.
-    #[serde(skip)]
     pub(crate) error_rises: Vec<(Option<String>, f64)>,
     pub mix_differs: bool,
     /// Whether both sides send the endpoints of an API.
-    #[serde(skip)]
     pub is_api: bool,
     /// Whether a file's latencies include a material share of failed requests.
     pub latencies_include_failures: bool,
     /// Whether a material share of the scheduled requests was never sent.
-    #[serde(skip)]
     pub has_unsent_load: Sides<bool>,
     /// Whether a joined run lacks requests of a part, and so a share of its throughput.
-    #[serde(skip)]
     pub has_incomplete_parts: bool,
     /// Whether the plans ask for different rates, which then decide the throughput.
-    #[serde(skip)]
     pub rate_differs: bool,
     /// The judge sets it if a figure is undecided because of a browser.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub browser_limit: Option<BrowserLimit>,
 }
 
 impl WorkDifference {
+    /// As the JSON of a comparison documents it.
+    pub(crate) fn to_json(&self) -> impl Serialize {
+        #[derive(Serialize)]
+        struct Shift<'a> {
+            op: &'a Option<String>,
+            class: ResponseClass,
+            shares: Sides<f64>,
+        }
+        #[derive(Serialize)]
+        struct Work<'a> {
+            shifts: Vec<Shift<'a>>,
+            mix_differs: bool,
+            latencies_include_failures: bool,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            browser_limit: Option<BrowserLimit>,
+        }
+        let shifts =
+            self.shifts.iter().map(|it| Shift { op: &it.op, class: it.class, shares: it.shares });
+        Work {
+            shifts: shifts.collect(),
+            mix_differs: self.mix_differs,
+            latencies_include_failures: self.latencies_include_failures,
+            browser_limit: self.browser_limit,
+        }
+    }
+
     /// Each side has the responses of its runs or periods.
     pub(super) fn between_responses(sides: Sides<&[RunResponses]>) -> WorkDifference {
         let sums = sides.map(RunResponses::sum);
@@ -145,7 +163,7 @@ pub(super) const MIN_ERROR_RISE: f64 = 0.01;
 const MIN_MISS_RISE: f64 = 0.2;
 
 /// How a shift compares with the smallest that matters, and with the noise between runs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ShiftKind {
     /// Large, and beyond that noise.
     Repeated,
@@ -160,17 +178,15 @@ pub enum ShiftKind {
 }
 
 /// A change in the share of such responses.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct OutcomeShift {
     /// `None` for all operations together.
     pub op: Option<String>,
     pub class: ResponseClass,
     /// 0 to 1.
     pub shares: Sides<f64>,
-    #[serde(skip)]
     pub kind: ShiftKind,
     /// Whether the share of `ok` responses has fallen by more than half.
-    #[serde(skip)]
     pub has_lost_most: bool,
 }
 

@@ -74,6 +74,7 @@ struct SingleRuns {
     /// All metrics: first those of the whole runs, then those of each operation.
     metrics: Vec<MetricAcrossRuns>,
     /// How the work of each run differs from that of the first.
+    #[serde(serialize_with = "serialize_work")]
     work_differences: Vec<WorkDifference>,
     /// Another run with the first run's setting, if there is one.
     control: Option<ControlRun>,
@@ -85,6 +86,10 @@ struct SingleRuns {
     /// The latency groups of each run.
     #[serde(rename = "camps")]
     latency_groups: Vec<LatencyGroupsView>,
+}
+
+fn serialize_work<S: serde::Serializer>(work: &[WorkDifference], to: S) -> Result<S::Ok, S::Error> {
+    to.collect_seq(work.iter().map(WorkDifference::to_json))
 }
 
 impl SingleRuns {

@@ -192,7 +192,8 @@ fn describe_changed_setting(setting: &DifferingSetting, values: Sides<&str>) -> 
 /// Longer values would not leave room for a sentence on the headline's second line.
 const MAX_VALUES_BYTES: usize = 70;
 
-pub(super) struct SideEffect<'a> {
+#[derive(Clone, Debug)]
+pub struct SideEffect<'a> {
     pub dimension: &'a Dimension,
     /// `50 → 20`.
     pub values: String,

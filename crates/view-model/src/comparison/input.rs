@@ -13,3 +13,29 @@ pub struct HeadlineInput<'a> {
     pub names: &'a [String],
     pub measure: Measure,
 }
+
+impl<'a> HeadlineInput<'a> {
+    /// The whole runs of a cell. A benchmark has none.
+    pub(super) fn runs_of(
+        self,
+        row: usize,
+        group: usize,
+    ) -> impl Iterator<Item = &'a RunView> + Clone {
+        let members = self.table.grouping.rows[row].runs[group].iter();
+        members.filter_map(move |run| self.whole_runs.get(*run).copied())
+    }
+
+    pub(super) fn is_unfiltered(self) -> bool {
+        let mut runs = self.runs.iter().zip(self.whole_runs);
+        runs.all(|(part, whole)| part.total.issued == whole.total.issued)
+    }
+
+    /// The last of three groups, if only it routes its reads. Unless one of them is best, it is
+    /// compared with the first.
+    pub(crate) fn added_routing(self) -> Option<usize> {
+        let [row] = &self.table.grouping.rows[..] else { return None };
+        let routes_reads =
+            |group| self.runs_of(0, group).any(|run| run.file.plan.routes_reads_separately());
+        (0..row.runs.len()).map(routes_reads).eq([false, false, true]).then(|| row.runs.len() - 1)
+    }
+}

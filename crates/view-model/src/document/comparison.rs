@@ -46,9 +46,7 @@ use crate::comparison::caveats::{caveats_of_list, list_caveats};
 use crate::comparison::changes::{ChangedSide, describe_changes, describe_other_leaders};
 use crate::comparison::compared_runs::{MAX_COMPARED_RUNS, MAX_NAMED_GROUPS, RunStyle};
 use crate::comparison::figures::{Figures, error_metric};
-use crate::comparison::headline::{
-    ComparisonAnswer, added_routing, comparison_answer, list_headline,
-};
+use crate::comparison::headline::{ComparisonAnswer, comparison_answer, list_headline};
 use crate::comparison::input::HeadlineInput;
 use crate::library::trend::RunTrend;
 use crate::number_format::format_count_with_noun;
@@ -223,7 +221,7 @@ fn build_document(mut input: ComparisonInput) -> Document {
         subject,
         answer,
         shape,
-        has_added_routing: added_routing(headline_input).is_some(),
+        has_added_routing: headline_input.added_routing().is_some(),
         labels: EndpointLabels::new(input.whole_runs),
     };
     let series = series_of(&compared);

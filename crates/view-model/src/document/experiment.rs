@@ -31,7 +31,7 @@ use super::{
 use crate::comparison::change::{ChangeDescription, format_value, label_of_metric};
 use crate::comparison::figures::Figures;
 use crate::experiment::{
-    change_cells, experiment_headline, format_e_value, format_p_value, more_pairs_hint,
+    answer_of, change_cells, format_e_value, format_p_value, more_pairs_hint,
     variant_percentile_chart, variant_runs, variant_styles, verdict_label, with_comparison,
 };
 use crate::number_format::{format_elapsed, format_percent};
@@ -101,11 +101,13 @@ fn build_document(
     ];
     let mut caveats = view.caveats.clone();
     caveats.add(Cause::StaleReads, describe_stale_variants(view));
+    let answer = answer_of(view, figures.table);
+    let shown = board::shown_variant(view, &answer);
     let document = Document {
         keys: variant_styles(view),
-        headline: experiment_headline(view),
         caveats,
-        board: board::experiment_board(view, figures, percentile),
+        board: board::experiment_board(view, figures, &answer, percentile),
+        headline: answer.headline,
         is_limited_by_browser: view.is_limited_by_browser(),
         legend: Legend::Margins,
         ..Document::new(&view.name, facts_of(view), &view.started_at)
@@ -115,8 +117,13 @@ fn build_document(
         ResultTab::Nodes => node_sections(view),
         ResultTab::Details => detail_sections(view),
         _ => vec![
-            new_section(SectionLayout::Main, "summary", "Summary", summary_blocks(view, &compared))
-                .in_text_if(true),
+            new_section(
+                SectionLayout::Main,
+                "summary",
+                "Summary",
+                summary_blocks(view, &compared, shown),
+            )
+            .in_text_if(true),
         ],
     })
 }
@@ -392,14 +399,18 @@ fn setup_blocks(view: &ExperimentView) -> Vec<Block> {
     vec![Block::Facts(facts.collect()), plan_json_block(&view.plan)]
 }
 
-/// The tab Summary of an experiment.
-fn summary_blocks(view: &ExperimentView, compared: &[ComparedVariant]) -> Vec<Block> {
+/// The tab Summary of an experiment. The `shown` variant comes first.
+fn summary_blocks(
+    view: &ExperimentView,
+    compared: &[ComparedVariant],
+    shown: Option<usize>,
+) -> Vec<Block> {
     let mut blocks = Vec::new();
     if view.periods.is_empty() && view.ended.is_none() {
         blocks.push(text_block("It did not run yet: `fwit experiment FILE` runs it."));
     }
     let mut variants = compared.to_vec();
-    variants.sort_by_key(|variant| Some(variant.index) != board::shown_variant(view));
+    variants.sort_by_key(|variant| Some(variant.index) != shown);
     let subject = Subject::of(&variant_runs(view));
     for variant in variants {
         blocks

@@ -51,7 +51,7 @@ use crate::page::view_state::ResultTab;
 use crate::run::added_requests::describe_added_requests;
 use crate::run::browser::describe_browser_limit;
 use crate::run::capacity::{format_failed_rate, format_sustained_rate, step_near_capacity};
-use crate::run::checks::{self, SeriousFailure, check_headline};
+use crate::run::checks::{self, CheckProblem, SeriousFailure};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::errors::{error_groups_in_selection, quote_error};
 use crate::run::facts::{late_responses_note, relevant_health_facts};
@@ -60,7 +60,7 @@ use crate::run::flows::FIRST_ERROR_STATUS;
 use crate::run::import_source::{self, unavailable_views};
 use crate::run::nodes::shorten_name;
 use crate::run::stickiness::{
-    BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE, describe_home_groups, stickiness_note,
+    BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE, GroupFigures, stickiness_note,
 };
 use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict, verdict_naming_delay};
 use crate::run::{messages, subscribers, verification};
@@ -307,7 +307,8 @@ fn answer_sentences(shown: &ShownRun, verdict: RunVerdict) -> Vec<String> {
     let whole = shown.whole;
     let mut sentences = Vec::new();
     if let Some(mut failure) = describe_failed_check(whole) {
-        failure.add_reason(describe_home_groups(&whole.client_groups).map(|groups| groups + "."));
+        failure
+            .add_reason(GroupFigures::of_homes(&whole.client_groups).map(|it| it.describe() + "."));
         sentences.extend([failure.text, failure.reason]);
     }
     // A search has its result only as a whole.
@@ -362,7 +363,7 @@ fn describe_failed_check(run: &RunView) -> Option<Headline> {
             && (check.kind == CheckKind::Threshold || run.total.successes() > 0)
     };
     let failed = run.file.checks.iter().find(is_news)?;
-    let text = check_headline(std::slice::from_ref(failed))?;
+    let text = CheckProblem::find(std::slice::from_ref(failed))?.describe();
     let reason = match failed.kind {
         CheckKind::Threshold => format!("Measured: {}.", failed.detail),
         _ => capitalize(&failed.detail) + ".",

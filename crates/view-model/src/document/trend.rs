@@ -15,7 +15,7 @@ use super::{
 use crate::charts::ChartWithNote;
 use crate::comparison::change::format_number;
 use crate::comparison::figures::error_metric;
-use crate::comparison::headline::{describe_step, steps_headline};
+use crate::comparison::steps::{describe_step, steps_headline};
 use crate::library::trend::{RunTrend, TrendRun};
 use crate::number_format::{format_count_with_noun, format_ms};
 use crate::page::route::Route;

@@ -10,7 +10,7 @@ use fwit_run_file::membership::TestMembership;
 use super::card::{LibraryCard, LibraryCardKind};
 use super::groups::RunGroup;
 use super::trend::describe_setup_changes;
-use crate::comparison::headline::describe_step;
+use crate::comparison::steps::describe_step;
 
 /// A test's row shows and judges only its latest runs.
 pub const MAX_RECENT_RUNS: usize = 20;

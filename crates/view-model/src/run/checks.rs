@@ -117,21 +117,33 @@ pub fn describe_worst_problem<'a>(
     Some(format!("{}: {}.", capitalize(worst.status.label()), describe_check(worst)))
 }
 
-/// The headline of a comparison whose runs or variants have these checks, if one has a problem.
-pub(crate) fn check_headline(checks: &[Check]) -> Option<String> {
-    let worst = worst_problem(checks.iter())?;
-    let is_same = |check: &&Check| (&check.name, check.status) == (&worst.name, worst.status);
-    let count = checks.iter().filter(is_same).count();
-    let times = if count > 1 { format!(", {count} times") } else { String::new() };
-    let place = match &worst.variant {
-        Some(variant) if worst.kind == CheckKind::Threshold => {
-            format!(" ({variant}: {})", worst.detail)
-        }
-        Some(variant) if count == 1 => format!(" with {variant}"),
-        _ => String::new(),
-    };
-    let status = capitalize(worst.status.label());
-    Some(format!("{status}: the check “{}”{times}{place}.", worst.name))
+/// The most serious check of compared runs or variants that failed or was not checked.
+#[derive(Clone, Debug)]
+pub struct CheckProblem {
+    pub check: Check,
+    /// Of the checks with its name and status.
+    pub count: usize,
+}
+
+impl CheckProblem {
+    pub(crate) fn find(checks: &[Check]) -> Option<CheckProblem> {
+        let worst = worst_problem(checks.iter())?;
+        let is_same = |check: &&Check| (&check.name, check.status) == (&worst.name, worst.status);
+        Some(CheckProblem { check: worst.clone(), count: checks.iter().filter(is_same).count() })
+    }
+
+    pub(crate) fn describe(&self) -> String {
+        let CheckProblem { check, count } = self;
+        let times = if *count > 1 { format!(", {count} times") } else { String::new() };
+        let place = match &check.variant {
+            Some(variant) if check.kind == CheckKind::Threshold => {
+                format!(" ({variant}: {})", check.detail)
+            }
+            Some(variant) if *count == 1 => format!(" with {variant}"),
+            _ => String::new(),
+        };
+        format!("{}: the check “{}”{times}{place}.", capitalize(check.status.label()), check.name)
+    }
 }
 
 #[cfg(test)]

@@ -70,42 +70,63 @@ pub(crate) fn stickiness_note(run: &RunView) -> Option<String> {
         .then(|| format!("Nothing redirected, so stickiness had no effect. {remedy}"))
 }
 
-/// `9 clients on followers read in 66.0 ms, and 6 on the leader in 206 ms (medians)`. `None` unless
-/// groups differ clearly.
-pub(crate) fn describe_client_groups(run: &RunView) -> Option<String> {
-    if let Some(text) = describe_home_groups(&run.client_groups) {
-        return Some(text);
+/// The latency of each group of clients, if groups differ clearly.
+#[derive(Clone, Debug)]
+pub struct GroupFigures {
+    groups: Vec<GroupFigure>,
+    kind: OperationKind,
+    /// Otherwise they are means.
+    are_medians: bool,
+    /// If only this operation divides the clients.
+    op: Option<String>,
+}
+
+impl GroupFigures {
+    pub(crate) fn of_run(run: &RunView) -> Option<GroupFigures> {
+        if let Some(figures) = GroupFigures::of_homes(&run.client_groups) {
+            return Some(figures);
+        }
+        let kind = dividing_kind(run)
+            .filter(|_| run.latency_groups.of_client.iter().all(Option::is_some))?;
+        let groups = run.latency_groups.groups.iter().map(|group| {
+            Some(GroupFigure {
+                clients: group.clients.len() as u64,
+                place: Place::find(run, group).map(|place| place.describe()).unwrap_or_default(),
+                latency_us: mean_of_kind_us(group, kind)?,
+            })
+        });
+        Some(GroupFigures {
+            groups: groups.collect::<Option<_>>()?,
+            kind,
+            are_medians: false,
+            op: None,
+        })
     }
-    let kind =
-        dividing_kind(run).filter(|_| run.latency_groups.of_client.iter().all(Option::is_some))?;
-    let figures = run.latency_groups.groups.iter().map(|group| {
-        Some(GroupFigure {
-            clients: group.clients.len() as u64,
-            place: Place::find(run, group).map(|place| place.describe()).unwrap_or_default(),
-            latency_us: mean_of_kind_us(group, kind)?,
-        })
-    });
-    Some(list_figures(&figures.collect::<Option<Vec<_>>>()?, kind) + " (means)")
+
+    /// `None` unless the home nodes explain the groups.
+    pub(crate) fn of_homes(clients: &ClientGroups) -> Option<GroupFigures> {
+        let kind = clients.dividing_kind()?;
+        let requests = clients.dividing_requests()?;
+        let groups = clients.groups_of(requests).iter().map(|group| {
+            Some(GroupFigure {
+                clients: clients.clients_in(group),
+                place: format!(" on {}", group.place),
+                latency_us: clients.sample_of(group, requests).quantile_us(0.5)?,
+            })
+        });
+        let op = if let Requests::Operation(op) = requests { Some(op.into()) } else { None };
+        Some(GroupFigures { groups: groups.collect::<Option<_>>()?, kind, are_medians: true, op })
+    }
+
+    /// `9 clients on followers read in 66.0 ms, and 6 on the leader in 206 ms (medians)`.
+    pub(crate) fn describe(&self) -> String {
+        let statistic = if self.are_medians { "medians" } else { "means" };
+        let op = self.op.as_ref().map(|op| format!(", with “{op}”")).unwrap_or_default();
+        format!("{} ({statistic}){op}", list_figures(&self.groups, self.kind))
+    }
 }
 
-/// Like [`describe_client_groups`], if the home nodes explain them.
-pub(crate) fn describe_home_groups(clients: &ClientGroups) -> Option<String> {
-    let kind = clients.dividing_kind()?;
-    let requests = clients.dividing_requests()?;
-    let figures = clients.groups_of(requests).iter().map(|group| {
-        Some(GroupFigure {
-            clients: clients.clients_in(group),
-            place: format!(" on {}", group.place),
-            latency_us: clients.sample_of(group, requests).quantile_us(0.5)?,
-        })
-    });
-    let text = list_figures(&figures.collect::<Option<Vec<_>>>()?, kind) + " (medians)";
-    Some(match requests {
-        Requests::Operation(op) => format!("{text}, with “{op}”"),
-        _ => text,
-    })
-}
-
+#[derive(Clone, Debug)]
 struct GroupFigure {
     clients: u64,
     /// Empty, or with a leading space.
@@ -132,17 +153,20 @@ fn list_figures(groups: &[GroupFigure], kind: OperationKind) -> String {
     text
 }
 
-/// Why the slowest clients are slow: their nodes' distance, a redirect, or the nodes themselves.
-pub(crate) fn describe_cause(run: &RunView) -> Option<String> {
-    describe_slowness(run, find_slowness_cause(run, dividing_kind(run)?)?)
-}
+impl SlownessCause {
+    pub(crate) fn find(run: &RunView) -> Option<SlownessCause> {
+        find_slowness_cause(run, dividing_kind(run)?)
+    }
 
-/// Like [`describe_cause`], unless that only repeats that the leader's clients are slow.
-pub(crate) fn describe_cause_besides_leader(run: &RunView) -> Option<String> {
-    let cause = find_slowness_cause(run, dividing_kind(run)?)?;
-    let is_unexplained = matches!(cause, SlownessCause::SlowNodes)
-        && is_on_leader(run.latency_groups.groups.last()?);
-    describe_slowness(run, cause).filter(|_| !is_unexplained)
+    /// Whether it only repeats that the leader's clients are slow.
+    pub(crate) fn only_names_leader(self, run: &RunView) -> bool {
+        matches!(self, SlownessCause::SlowNodes)
+            && run.latency_groups.groups.last().is_some_and(is_on_leader)
+    }
+
+    pub(crate) fn describe(self, run: &RunView) -> Option<String> {
+        describe_slowness(run, self)
+    }
 }
 
 fn describe_slowness(run: &RunView, cause: SlownessCause) -> Option<String> {
@@ -223,8 +247,8 @@ impl<'a> Place<'a> {
 }
 
 /// Why the slowest clients are slow.
-#[derive(Clone, Copy)]
-enum SlownessCause {
+#[derive(Clone, Copy, Debug)]
+pub enum SlownessCause {
     RedirectToLeader,
     /// All their nodes are far away.
     Distance(RoundTrips),
@@ -233,8 +257,8 @@ enum SlownessCause {
     SlowNodes,
 }
 
-#[derive(Clone, Copy)]
-struct RoundTrips {
+#[derive(Clone, Copy, Debug)]
+pub struct RoundTrips {
     /// The shortest among the nodes of the slowest clients.
     of_slow: Micros,
     /// The longest among the nodes of the fastest clients.

@@ -18,10 +18,8 @@ impl<'a> Comparison<'a> {
         let of_all = |variant: &JudgedVariant| {
             let [primaries, exploratory] = [&variant.primaries, &variant.exploratory]
                 .map(|list| list.iter().map(|reported| &reported.judged));
-            let of_operations = variant
-                .named_in_headlines
-                .iter()
-                .filter(|it| it.estimate.metric.operation().is_some());
+            let of_operations =
+                variant.shown.metrics.iter().filter(|it| it.estimate.metric.operation().is_some());
             primaries.chain(of_operations).chain(exploratory).cloned().collect()
         };
         let mut comparison = Comparison::of_judged(grouping, view, &of_all);
@@ -31,9 +29,9 @@ impl<'a> Comparison<'a> {
                 variant.run.as_ref().map(|run| run.client_groups.clone()).unwrap_or_default();
         }
         for (cell, variant) in cells.iter_mut().skip(1).zip(&view.judged.variants) {
-            cell.judgement.responses.clone_from(&variant.responses);
-            let metrics = variant.named_in_headlines.clone();
-            cell.unblended = Some(Judgement { metrics, ..cell.judgement.clone() });
+            cell.judgement.responses.clone_from(&variant.shown.responses);
+            cell.judgement.work.clone_from(&variant.shown.work);
+            cell.unblended = Some(variant.shown.clone());
         }
         if view.judged.variants.iter().any(|variant| !variant.by_clients.is_empty()) {
             let judged = |reported: &ReportedMetric| reported.judged.clone();
@@ -77,6 +75,7 @@ impl<'a> Comparison<'a> {
             roles: vec![Role::Main; metrics.len()],
             metrics,
             displayed: MEDIAN,
+            is_of_pairs: true,
             by_clients: None,
             of_subject: None,
         }

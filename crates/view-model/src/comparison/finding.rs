@@ -1,0 +1,242 @@
+//! What a comparison has found. A finding is data: [`super::ranking`] finds and orders them, and
+//! [`super::wording`] turns one into a sentence.
+
+use fwit_analysis::experiment::OverallVerdict;
+use fwit_analysis::grouping::ListReason;
+use fwit_analysis::judgement::caveat::Cause;
+use fwit_analysis::judgement::series::JudgedStep;
+use fwit_analysis::judgement::standings::Advantage;
+use fwit_analysis::judgement::trade_off::{Clause, TradeOff};
+use fwit_analysis::judgement::{Conclusion, JudgedMetric, Judgement, Metric, Scope};
+use fwit_analysis::run::view::{Outage, RunView};
+
+use super::changes::SideEffect;
+use crate::library::trend::RunTrend;
+use crate::run::checks::CheckProblem;
+use crate::run::stickiness::{GroupFigures, SlownessCause};
+
+/// `group` and `row` are indexes into the grouping, and `run` into the compared runs. Changes are
+/// against the baseline, which is the first group.
+#[derive(Clone, Debug)]
+pub enum Finding<'a> {
+    // Problems, which come before any verdict.
+    /// With the error that has ended an experiment.
+    EndedEarly(&'a str),
+    EmptyRun {
+        run: usize,
+    },
+    Check(CheckProblem),
+    Outage {
+        run: usize,
+        outage: Outage,
+    },
+    RequestsFailed {
+        row: usize,
+        share: f64,
+    },
+
+    // Verdicts. Each comparison has one.
+    /// `row` is that of the change in a sweep.
+    Change {
+        group: usize,
+        row: Option<usize>,
+        conclusion: Conclusion<'a>,
+    },
+    NoDifference(Conclusion<'a>),
+    NeverAtSameLoad {
+        group: usize,
+    },
+    ChangeInSweep {
+        group: usize,
+        change: ChangeInRows<'a>,
+        contrary: Option<Contrary<'a>>,
+    },
+    Best(Winners),
+    NoneBest([Advantage; 2]),
+    GroupsOfClients {
+        group: usize,
+        trade_off: TradeOff<'a>,
+    },
+    OutageChange {
+        outage: &'a JudgedMetric,
+        other: Option<&'a JudgedMetric>,
+    },
+    FailedPasses(JudgedMetric),
+    PassTime(PassTime<'a>),
+    /// The indexes of the steps are those of `runs`.
+    Steps {
+        trend: RunTrend,
+        steps: Vec<JudgedStep>,
+        runs: Vec<usize>,
+    },
+    /// The baseline has failed, so nothing is compared with it.
+    HighestRate {
+        group: usize,
+        rate: Level<'a>,
+    },
+    Peak {
+        rate: Level<'a>,
+        latency: Option<Level<'a>>,
+        may_rise: bool,
+    },
+    Range([Level<'a>; 2]),
+    NoValues,
+    Listed(Option<ListReason>),
+    TooFewPairs {
+        finished: u32,
+        needed: u32,
+    },
+    /// A benchmark fails with the candidate alone, with the detail of that check.
+    CandidateFails(&'a str),
+    UselessNumbers,
+    /// Of one experiment for each of the compared values.
+    VerdictsByValue(&'a [OverallVerdict]),
+
+    // What the second line adds.
+    Forwarding,
+    SaturatedLeader {
+        rate_per_s: f64,
+        is_routing_compared: bool,
+    },
+    SlowClients(&'a RunView, SlownessCause),
+    LeaderNotAmongNodes,
+    NothingRedirected,
+    ClientGroups {
+        group: usize,
+        is_of_one_repeat: bool,
+        figures: GroupFigures,
+    },
+    FurtherClauses(Vec<Clause<'a>>),
+    NobodyIsFaster(Scope),
+    AlsoInSweep(ChangeInRows<'a>),
+    ChangesInRow {
+        row: usize,
+        group: usize,
+        changes: Vec<JudgedMetric>,
+    },
+    WinnerVaries,
+    Tie,
+    Next(Advantage),
+    Worst {
+        group: usize,
+        cost: &'a JudgedMetric,
+    },
+    Advantage {
+        advantage: Advantage,
+        stale: Option<StaleShare>,
+    },
+    WorseGroups {
+        worse: usize,
+        compared: usize,
+    },
+    FailingStep {
+        op: &'a str,
+        is_only: bool,
+    },
+    /// Empty if no other step has changed.
+    FurtherSteps(Vec<&'a JudgedMetric>),
+    FailingOperations(Vec<&'a str>),
+    OpenFigures(Conclusion<'a>, &'a Judgement),
+    OtherLoad(SideEffect<'a>),
+    AtHighestLoad(Level<'a>),
+    BaselineFailed,
+    FailedRuns(usize),
+    SuggestedPattern(&'a str),
+    Caveat(Cause),
+}
+
+impl Finding<'_> {
+    /// The judged figures that it names, so that tiles can show them.
+    pub fn figures(&self) -> Vec<JudgedMetric> {
+        let named = match self {
+            Finding::Change { conclusion, .. } | Finding::NoDifference(conclusion) => {
+                conclusion.findings().collect()
+            }
+            Finding::ChangeInSweep { change, .. } => vec![change.judged],
+            Finding::Best(Winners { gains, behind, .. }) => {
+                gains.iter().chain(behind.iter().map(|(_, cost)| cost)).collect()
+            }
+            Finding::GroupsOfClients { trade_off, .. } => trade_off.figures().collect(),
+            Finding::OutageChange { outage, other } => {
+                outage.verdict.is_change().then_some(*outage).into_iter().chain(*other).collect()
+            }
+            Finding::FailedPasses(passes) => vec![passes],
+            Finding::PassTime(time) => {
+                time.step.into_iter().chain([time.pass]).chain(time.cost).collect()
+            }
+            _ => Vec::new(),
+        };
+        named.into_iter().cloned().collect()
+    }
+}
+
+/// Groups that are behind no other.
+#[derive(Clone, Debug)]
+pub struct Winners {
+    /// Empty for the rows of a sweep in which nobody leads.
+    pub groups: Vec<usize>,
+    /// For a sweep, ascending.
+    pub rows: Option<Vec<usize>>,
+    /// Whether each group is behind another in something.
+    pub is_trade_off: bool,
+    /// Of the first of them, with a cost that may be real.
+    pub gains: Vec<JudgedMetric>,
+    /// If the baseline is best, another group with its largest cost.
+    pub behind: Option<(usize, JudgedMetric)>,
+    pub stale: Option<StaleShare>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct StaleShare {
+    pub group: usize,
+    /// Of its reads, above 0.
+    pub share: f64,
+}
+
+#[derive(Clone, Debug)]
+pub struct ChangeInRows<'a> {
+    pub judged: &'a JudgedMetric,
+    pub extent: Extent,
+}
+
+/// The rows of a sweep that have a change.
+#[derive(Clone, Debug)]
+pub enum Extent {
+    /// The row of the figure, if the table has it.
+    OneRow(Option<usize>),
+    AllRows,
+    /// This row and those with a higher load.
+    FromRow(usize),
+    /// Exactly the rows with the facet of this one.
+    FacetOfRow(usize),
+    /// Some of the rows in which both groups have runs, without a pattern.
+    Scattered(Vec<usize>),
+}
+
+/// A second change that points the other way.
+#[derive(Clone, Debug)]
+pub struct Contrary<'a> {
+    pub judged: &'a JudgedMetric,
+    pub is_in_other_rows: bool,
+}
+
+#[derive(Clone, Debug)]
+pub struct PassTime<'a> {
+    pub pass: &'a JudgedMetric,
+    /// The step whose time has changed most.
+    pub step: Option<&'a JudgedMetric>,
+    pub is_only_changed_step: bool,
+    pub has_other_flows: bool,
+    /// A tail that is worse although the pass is faster.
+    pub cost: Option<&'a JudgedMetric>,
+}
+
+/// The value of a metric in a row.
+#[derive(Clone, Debug)]
+pub struct Level<'a> {
+    pub metric: &'a Metric,
+    pub row: usize,
+    /// Several for the medians of groups of clients.
+    pub values: Vec<f64>,
+    pub is_lower_bound: bool,
+}

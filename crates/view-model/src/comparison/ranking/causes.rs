@@ -1,0 +1,102 @@
+//! Why one side is faster than another, or its clients fall into groups, if the runs have evidence.
+
+use fwit_analysis::judgement::Subject;
+use fwit_analysis::judgement::single_run::saturated_leader_rate;
+use fwit_analysis::run::view::{OperationKind, Percentile, RunView};
+use fwit_quantities::sides::Sides;
+
+use super::{BASELINE, CANDIDATE, ONLY_ROW, RankedFindings};
+use crate::comparison::caveats::has_unplanned_fault;
+use crate::comparison::finding::Finding;
+use crate::comparison::input::HeadlineInput;
+use crate::run::routing::{NodeHandOvers, differ_in_routing};
+use crate::run::stickiness::{GroupFigures, SlownessCause, dividing_kind, nothing_redirects};
+
+/// It is about the load of the verdict. Differences within the noise have no cause.
+pub(super) fn find_cause_of_change<'a>(
+    input: HeadlineInput<'a>,
+    ranked: &RankedFindings,
+) -> Option<Finding<'a>> {
+    let groups = 0..input.table.grouping.rows.get(ranked.row)?.runs.len();
+    let runs = Vec::from_iter(groups.filter_map(|group| input.runs_of(ranked.row, group).next()));
+    let has_change = ranked.figures.iter().any(|figure| figure.verdict.is_change());
+    let is_about_routing = differ_in_routing(&runs)
+        && Subject::of(input.runs) != Subject::Outage
+        && !runs.iter().any(|run| has_unplanned_fault(run));
+    if !has_change || !is_about_routing || !input.is_unfiltered() {
+        return None;
+    }
+    let forwarded = |run: &RunView| NodeHandOvers::find(run).forwarded;
+    if runs.iter().any(|run| {
+        forwarded(run).contains(&OperationKind::Read) && has_fastest_reads_at_leader(run)
+    }) {
+        return Some(Finding::Forwarding);
+    }
+    // Clients don't see the requests that followers pass on, so the leader's load is unknown then.
+    let visible = Vec::from_iter(runs.iter().copied().filter(|run| forwarded(run).is_empty()));
+    let mut pairs = visible.iter().enumerate().flat_map(|(index, first)| {
+        visible[index + 1..].iter().map(move |second| Sides::new(*first, *second))
+    });
+    if let Some(rate_per_s) = pairs.find_map(saturated_leader_rate) {
+        return Some(Finding::SaturatedLeader { rate_per_s, is_routing_compared: true });
+    }
+    runs.into_iter().find_map(|run| {
+        let cause = SlownessCause::find(run).filter(|cause| !cause.only_names_leader(run))?;
+        Some(Finding::SlowClients(run, cause))
+    })
+}
+
+fn has_fastest_reads_at_leader(run: &RunView) -> bool {
+    let medians = run.file.nodes.iter().zip(&run.reads_by_node).filter_map(|(node, reads)| {
+        Some((reads.percentile_us_if_enough_samples(Percentile::P50)?, node.leads == Some(true)))
+    });
+    medians.clone().count() > 1 && medians.min().is_some_and(|(_, leads)| leads)
+}
+
+/// The groups of clients on one of two sides with their cause, or that stickiness had no effect.
+pub(super) fn find_client_groups(input: HeadlineInput<'_>) -> Vec<Finding<'_>> {
+    let Some(pair) = whole_pair(input) else { return Vec::new() };
+    if input.whole_runs.iter().any(|run| run.lacks_leader_to_stick_to()) {
+        return vec![Finding::LeaderNotAmongNodes];
+    }
+    if pair.baseline.is_sticky() != pair.candidate.is_sticky()
+        && input.whole_runs.iter().all(|run| nothing_redirects(run))
+    {
+        return vec![Finding::NothingRedirected];
+    }
+    let groups = find_groups_in(input, CANDIDATE).or_else(|| find_groups_in(input, BASELINE));
+    groups.map_or(Vec::new(), |groups| {
+        [groups].into_iter().chain(find_cause_of_groups(input)).collect()
+    })
+}
+
+fn find_groups_in(input: HeadlineInput<'_>, group: usize) -> Option<Finding<'_>> {
+    if let Some(figures) = GroupFigures::of_homes(&input.table.cells[ONLY_ROW][group].clients) {
+        return Some(Finding::ClientGroups { group, is_of_one_repeat: false, figures });
+    }
+    let repeats = Vec::from_iter(input.runs_of(ONLY_ROW, group));
+    let run = repeats.first()?;
+    let are_alike = repeats.iter().all(|repeat| dividing_kind(repeat) == dividing_kind(run));
+    let figures = GroupFigures::of_run(run).filter(|_| are_alike)?;
+    Some(Finding::ClientGroups { group, is_of_one_repeat: repeats.len() > 1, figures })
+}
+
+/// `None` for different routings, which have [`find_cause_of_change`].
+pub(super) fn find_cause_of_groups(input: HeadlineInput<'_>) -> Option<Finding<'_>> {
+    let pair = whole_pair(input).filter(|it| !differ_in_routing(&[it.baseline, it.candidate]))?;
+    if let Some(rate_per_s) = saturated_leader_rate(pair) {
+        return Some(Finding::SaturatedLeader { rate_per_s, is_routing_compared: false });
+    }
+    [pair.candidate, pair.baseline]
+        .into_iter()
+        .find_map(|run| Some(Finding::SlowClients(run, SlownessCause::find(run)?)))
+}
+
+/// The first run of each side, if two are compared without a filter.
+fn whole_pair(input: HeadlineInput<'_>) -> Option<Sides<&RunView>> {
+    let [row] = &input.table.grouping.rows[..] else { return None };
+    if row.runs.len() != 2 || !input.is_unfiltered() {
+        return None;
+    }
+    Sides::new(BASELINE, CANDIDATE).map(|group| input.runs_of(ONLY_ROW, group).next()).transpose()
+}

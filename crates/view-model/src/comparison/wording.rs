@@ -1,0 +1,534 @@
+//! Turns a finding into a sentence. Nothing is decided here.
+
+use fwit_analysis::experiment::OverallVerdict;
+use fwit_analysis::grouping::labels::capitalize_generated;
+use fwit_analysis::grouping::{Grouping, ListReason};
+use fwit_analysis::judgement::caveat::Caveats;
+use fwit_analysis::judgement::sentence::{
+    describe_conclusion, describe_open_figures, describe_scope, describe_too_few_pairs,
+    describe_variant, sentence_end,
+};
+use fwit_analysis::judgement::standings::Advantage;
+use fwit_analysis::judgement::trade_off::{describe_clauses, plural_of};
+use fwit_analysis::judgement::{
+    Conclusion, Estimate, JudgedMetric, Metric, Outcome, Reason, ResponseClass, Scope, Statistic,
+    ValueLimit,
+};
+use fwit_analysis::run::client_groups::format_medians_ms;
+use fwit_plan::plan::ReadRouting;
+use fwit_quantities::sides::Sides;
+use fwit_quantities::units::{capitalize, format_three_significant_digits};
+
+use super::change::{format_number, format_value};
+use super::changes::SideEffect;
+use super::finding::{
+    ChangeInRows, Contrary, Extent, Finding, Level, PassTime, StaleShare, Winners,
+};
+use super::steps::steps_headline;
+use crate::number_format::{format_percent, join_some_with_and};
+use crate::run::stickiness::MISSING_LEADER_NOTE;
+
+const BASELINE: usize = 0;
+const CANDIDATE: usize = 1;
+/// Of groups, rows or steps in one sentence.
+const MAX_NAMED: usize = 3;
+const MAX_NAMED_OPERATIONS: usize = 4;
+
+/// What the indexes of findings stand for.
+#[derive(Clone, Copy)]
+pub(super) struct Names<'a> {
+    pub grouping: &'a Grouping,
+    pub runs: &'a [String],
+    pub caveats: &'a Caveats,
+}
+
+/// Its sentences, which is usually one. There is none if it adds nothing.
+pub(super) fn describe_finding(finding: &Finding, names: Names) -> Vec<String> {
+    let of_candidate = |clauses: String| {
+        let end = sentence_end(finding.figures().iter());
+        format!("{}: {clauses}{end}", names.capitalized(CANDIDATE))
+    };
+    let sentence = match finding {
+        Finding::EndedEarly(problem) => condense_problem(problem),
+        Finding::EmptyRun { run } => format!("“{}” has no requests to compare.", names.runs[*run]),
+        Finding::Check(problem) => problem.describe(),
+        Finding::Outage { run, outage } => {
+            format!(
+                "“{}” had {} of {}.",
+                names.runs[*run],
+                outage.label(),
+                outage.describe_duration()
+            )
+        }
+        Finding::RequestsFailed { row, share } => {
+            format!("{} of the requests failed{}.", format_percent(*share), names.at_row(*row))
+        }
+
+        Finding::Change { group, row, conclusion } => {
+            names.describe_change(*group, *row, *conclusion)
+        }
+        Finding::NoDifference(conclusion) => names.describe_no_difference(*conclusion),
+        Finding::NeverAtSameLoad { group } => {
+            format!(
+                "{} and {} were never measured at the same load.",
+                names.capitalized(BASELINE),
+                names.group(*group)
+            )
+        }
+        Finding::ChangeInSweep { group, change, contrary } => {
+            names.describe_change_in_sweep(*group, change, contrary.as_ref())
+        }
+        Finding::Best(winners) => names.describe_winners(winners),
+        Finding::NoneBest(advantages) => names.describe_none_best(advantages),
+        Finding::GroupsOfClients { group, trade_off } => trade_off.describe(names.group(*group)),
+        Finding::OutageChange { outage, other } => {
+            of_candidate(describe_outage_change(outage, *other))
+        }
+        Finding::FailedPasses(passes) => {
+            let Sides { baseline: before, candidate: after } =
+                passes.estimate.values.map(format_percent);
+            of_candidate(format!("{after} of the passes fail instead of {before}"))
+        }
+        Finding::PassTime(time) => of_candidate(describe_pass_time(time)),
+        Finding::Steps { trend, steps, runs } => {
+            let headline = steps_headline(trend, steps, |run| names.runs[runs[run]].clone());
+            let lines = headline.into_iter().flat_map(|it| [it.text, it.reason]);
+            return lines.filter(|line| !line.is_empty()).collect();
+        }
+        Finding::HighestRate { group, rate } => {
+            format!(
+                "{} has the highest {}: {}.",
+                names.group(*group),
+                rate.metric.name,
+                rate.describe()
+            )
+        }
+        Finding::Peak { rate, latency, may_rise } => {
+            names.describe_peak(rate, latency.as_ref(), *may_rise)
+        }
+        Finding::Range(ends) => {
+            let [lowest, highest] =
+                ends.each_ref().map(|it| format!("{} ({})", it.describe(), names.row(it.row)));
+            format!("{} ranges from {lowest} to {highest}.", capitalize(&ends[0].metric.name))
+        }
+        Finding::NoValues => "There are no values to compare.".into(),
+        Finding::Listed(reason) => describe_list(*reason, names.runs.len()),
+        Finding::TooFewPairs { finished, needed } => describe_too_few_pairs(*finished, *needed),
+        Finding::CandidateFails(detail) => {
+            format!("{} is worse: {detail}.", names.group(CANDIDATE))
+        }
+        Finding::UselessNumbers => "Not checked: the numbers can't show a difference.".into(),
+        Finding::VerdictsByValue(verdicts) => describe_verdicts(names.runs, verdicts),
+
+        Finding::Forwarding => {
+            "Followers forward reads to the leader, so going straight there saves a hop.".into()
+        }
+        Finding::SaturatedLeader { rate_per_s, is_routing_compared } => {
+            let consequence = match is_routing_compared {
+                true => "the fewer reads it serves, the shorter its queue",
+                false => "more clients there only wait longer",
+            };
+            let rate = format_three_significant_digits(*rate_per_s);
+            format!("The leader is saturated at {rate} requests/s, so {consequence}.")
+        }
+        Finding::SlowClients(run, cause) => return Vec::from_iter(cause.describe(run)),
+        Finding::LeaderNotAmongNodes => MISSING_LEADER_NOTE.into(),
+        Finding::NothingRedirected => "Nothing redirected, so stickiness had no effect.".into(),
+        Finding::ClientGroups { group, is_of_one_repeat, figures } => {
+            let scope = if *is_of_one_repeat { "one run of " } else { "" };
+            format!("In {scope}“{}”, {}.", names.group(*group), figures.describe())
+        }
+        Finding::FurtherClauses(clauses) => capitalize(&describe_clauses(clauses)) + ".",
+        Finding::NobodyIsFaster(scope) => {
+            format!("More even, but no client's {} are faster.", plural_of(scope))
+        }
+        Finding::AlsoInSweep(ChangeInRows { judged, extent }) => {
+            let (change, end) =
+                (judged.describe(qualifier_of(extent)), sentence_end([*judged].into_iter()));
+            format!("Also: {change}{}{end}", names.describe_extent(extent))
+        }
+        Finding::ChangesInRow { row, group, changes } => {
+            let [baseline, name] = [BASELINE, *group].map(|group| names.group(group));
+            format!(
+                "At {}, {name} against {baseline}: {}.",
+                names.row(*row),
+                describe_changes(changes)
+            )
+        }
+        Finding::WinnerVaries => "Elsewhere, the winner varies.".into(),
+        Finding::Tie => "There is no clear difference between the best.".into(),
+        Finding::Next(Advantage { over, cost, .. }) => {
+            let name = names.group(*over);
+            format!("The next {} {name}: {}.", is_or_are(name), describe_for_all_clients(cost))
+        }
+        Finding::Worst { group, cost } => format!(
+            "{} {} worse than {}: {}.",
+            names.capitalized(*group),
+            is_or_are(names.group(*group)),
+            names.group(BASELINE),
+            describe_for_all_clients(cost)
+        ),
+        Finding::Advantage { advantage: Advantage { variant, over, cost }, stale } => format!(
+            "{} against {}: {}{}.",
+            names.capitalized(*over),
+            names.group(*variant),
+            describe_for_all_clients(cost),
+            stale
+                .map(|it| format!(", and {}", names.describe_stale(it, false)))
+                .unwrap_or_default()
+        ),
+        Finding::WorseGroups { worse, compared } => {
+            format!("{worse} of {compared} are worse than {}.", names.group(BASELINE))
+        }
+        Finding::FailingStep { op, is_only } => {
+            format!("{} of them fail at “{op}”.", if *is_only { "All" } else { "Most" })
+        }
+        Finding::FurtherSteps(steps) if steps.is_empty() => {
+            "No other step has clearly changed.".into()
+        }
+        Finding::FurtherSteps(steps) => {
+            let changes = Vec::from_iter(steps.iter().map(|step| step.describe("")));
+            format!("Also: {}.", join_some_with_and(&changes, MAX_NAMED))
+        }
+        Finding::FailingOperations(operations) => {
+            let quoted = Vec::from_iter(operations.iter().map(|op| format!("“{op}”")));
+            format!("Errors rose in {}.", join_some_with_and(&quoted, MAX_NAMED_OPERATIONS))
+        }
+        Finding::OpenFigures(conclusion, judgement) => {
+            return Vec::from_iter(describe_open_figures(*conclusion, judgement));
+        }
+        Finding::OtherLoad(SideEffect { dimension, values }) => {
+            format!("Changed: {} {values}.", dimension.name)
+        }
+        Finding::AtHighestLoad(rate) => {
+            format!("It is {}{}.", rate.describe(), names.at_row(rate.row))
+        }
+        Finding::BaselineFailed => {
+            format!("Most requests failed in the baseline, {}.", names.group(BASELINE))
+        }
+        Finding::FailedRuns(count) => format!("Most requests failed in {count} of them."),
+        Finding::SuggestedPattern(pattern) => {
+            format!("To group them, try the pattern {pattern} (--pattern).")
+        }
+        Finding::Caveat(cause) => return Vec::from_iter(names.caveats.line(*cause).cloned()),
+    };
+    vec![sentence]
+}
+
+impl<'a> Names<'a> {
+    fn group(self, group: usize) -> &'a str {
+        &self.grouping.names[group]
+    }
+
+    fn capitalized(self, group: usize) -> String {
+        capitalize_generated(self.group(group))
+    }
+
+    fn row(self, row: usize) -> &'a str {
+        &self.grouping.rows[row].label
+    }
+
+    /// ` at 48 clients`. Empty for the only row.
+    fn at_row(self, row: usize) -> String {
+        if self.grouping.rows.len() > 1 { format!(" at {}", self.row(row)) } else { String::new() }
+    }
+
+    /// `at 3 clients and 12 clients`.
+    fn list_rows(self, rows: &[usize]) -> String {
+        let labels = Vec::from_iter(rows.iter().map(|row| self.row(*row)));
+        format!("at {}", join_some_with_and(&labels, MAX_NAMED))
+    }
+
+    /// `throughout`, `from 12 clients on`, or `at 3 clients and 12 clients`. `rows` ascend.
+    fn describe_rows(self, rows: &[usize]) -> String {
+        let all = &self.grouping.rows;
+        let is_curve = all.iter().all(|row| row.position.is_some() && row.facet.is_empty());
+        match *rows {
+            _ if rows.len() == all.len() => "throughout".into(),
+            [first, _, ..] if is_curve && first + rows.len() == all.len() => {
+                format!("from {} on", self.row(first))
+            }
+            [_, .., last] if is_curve && last + 1 == rows.len() => {
+                format!("up to {}", self.row(last))
+            }
+            _ => self.list_rows(rows),
+        }
+    }
+
+    /// Follows a change, and begins with a space unless it is empty.
+    fn describe_extent(self, extent: &Extent) -> String {
+        match extent {
+            Extent::OneRow(row) => row.map(|row| self.at_row(row)).unwrap_or_default(),
+            Extent::AllRows => " throughout".into(),
+            Extent::FromRow(row) => format!(" from {} on", self.row(*row)),
+            Extent::FacetOfRow(row) => format!(" with {}", self.grouping.rows[*row].facet),
+            Extent::Scattered(rows) => format!(" {}", self.list_rows(rows)),
+        }
+    }
+
+    fn describe_change(self, group: usize, row: Option<usize>, conclusion: Conclusion) -> String {
+        // That sentence has no name of its own.
+        let is_nameless = matches!(conclusion, Conclusion::NotComparable(reason, _) if reason != Reason::Responses(ResponseClass::Errors));
+        let place = match row {
+            Some(row) => self.at_row(row),
+            None if is_nameless && self.grouping.names.len() > 2 => {
+                format!(" for {}", self.group(group))
+            }
+            None => String::new(),
+        };
+        describe_conclusion(
+            conclusion,
+            Sides::new(BASELINE, group).map(|it| self.group(it)),
+            &place,
+        )
+    }
+
+    fn describe_no_difference(self, conclusion: Conclusion) -> String {
+        let all = self.grouping.names.len();
+        match conclusion {
+            Conclusion::Equivalent => format!("No relevant difference among all {all}."),
+            Conclusion::PartlyEquivalent(judgement) => {
+                format!("No relevant difference among all {all} {}.", describe_scope(judgement))
+            }
+            _ => format!("No clear difference among all {all}."),
+        }
+    }
+
+    fn describe_change_in_sweep(
+        self,
+        group: usize,
+        change: &ChangeInRows,
+        contrary: Option<&Contrary>,
+    ) -> String {
+        let ChangeInRows { judged: first, extent } = change;
+        let mut text = describe_variant(self.group(group), first, qualifier_of(extent));
+        text += &self.describe_extent(extent);
+        if let Some(Contrary { judged, is_in_other_rows }) = contrary {
+            let metric = &judged.estimate.metric;
+            let subject = if *metric == first.estimate.metric {
+                String::new()
+            } else {
+                metric.subject() + " "
+            };
+            let place = if *is_in_other_rows { " elsewhere" } else { "" };
+            text += &format!(", but {subject}{}{place}", judged.comparative());
+        }
+        text + sentence_end([*first].into_iter())
+    }
+
+    fn describe_winners(self, winners: &Winners) -> String {
+        let Winners { groups, rows, is_trade_off, gains, behind, stale } = winners;
+        let names = Vec::from_iter(groups.iter().map(|group| self.group(*group)));
+        let verb = if let [name] = names[..] { is_or_are(name) } else { "are" };
+        let best =
+            capitalize_generated(&format!("{} {verb} best", join_some_with_and(&names, MAX_NAMED)));
+        let mut text = match rows.as_ref().map(|rows| self.describe_rows(rows)) {
+            Some(place) if *is_trade_off => format!("None is best in everything {place}"),
+            Some(place) if groups.is_empty() => {
+                format!("{}, there is no clear difference", capitalize(&place))
+            }
+            Some(place) => format!("{best} {place}"),
+            None if gains.is_empty() => best,
+            None => format!("{best}: {}", describe_changes(gains)),
+        };
+        if let Some(stale) = stale {
+            text += &format!(", but {}", self.describe_stale(*stale, groups.len() > 1));
+        }
+        if let Some((group, cost)) = behind {
+            let name = self.group(*group);
+            text +=
+                &format!("; {name} {} behind: {}", is_or_are(name), describe_for_all_clients(cost));
+        }
+        let proven = gains.iter().filter(|judged| judged.verdict.is_change());
+        text + sentence_end(proven.chain(behind.iter().map(|(_, cost)| cost)))
+    }
+
+    fn describe_stale(self, StaleShare { group, share }: StaleShare, names_group: bool) -> String {
+        let owner = if names_group { format!(" of {}", self.group(group)) } else { String::new() };
+        format!("{} of the reads{owner} are stale", format_percent(share))
+    }
+
+    fn describe_none_best(self, advantages: &[Advantage; 2]) -> String {
+        let [first, second] = advantages.each_ref().map(|it| self.group(it.variant));
+        let metrics = advantages.each_ref().map(|it| of_all_clients(&it.cost.estimate.metric));
+        let [of_first, of_second] = match metrics[0] == metrics[1] {
+            true => [format!("some clients' {}", metrics[0].subject()), "others".into()],
+            false => metrics.map(|metric| metric.subject()),
+        };
+        let end = sentence_end(advantages.iter().map(|it| &*it.cost));
+        format!(
+            "None is best in everything: {first} leads in {of_first}, and {second} in {of_second}{end}"
+        )
+    }
+
+    fn describe_peak(self, rate: &Level, latency: Option<&Level>, may_rise: bool) -> String {
+        let verb = match may_rise {
+            _ if self.grouping.rows.len() == 1 => "is typically",
+            true => "reaches",
+            false => "peaks at",
+        };
+        let latency = latency.map(|it| format!(", with {} {}", it.metric.name, it.describe()));
+        let (name, place) = (capitalize(&rate.metric.name), self.at_row(rate.row));
+        format!("{name} {verb} {}{place}{}.", rate.describe(), latency.unwrap_or_default())
+    }
+}
+
+impl Level<'_> {
+    fn describe(&self) -> String {
+        let [value] = self.values[..] else {
+            return format!("{} ms", format_medians_ms(&self.values));
+        };
+        let bound = if self.is_lower_bound { "at least " } else { "" };
+        format!("{bound}{}", format_value(self.metric, value))
+    }
+}
+
+/// Precedes the size of a change. That is of one row, so it is an upper bound for several.
+fn qualifier_of(extent: &Extent) -> &'static str {
+    if matches!(extent, Extent::OneRow(_)) { "" } else { "up to " }
+}
+
+fn describe_outage_change(outage: &JudgedMetric, other: Option<&JudgedMetric>) -> String {
+    let Estimate { metric, values, limits, .. } = &outage.estimate;
+    let Sides { baseline: before, candidate: after } =
+        values.zip(*limits).map(|(us, limit)| match limit {
+            ValueLimit::Exact => format_value(metric, us),
+            ValueLimit::AtLeast => format!("at least {}", format_value(metric, us)),
+            ValueLimit::AtMost => "none".into(),
+        });
+    let mut text = match outage.verdict.is_change() {
+        true if limits.candidate == ValueLimit::AtMost => format!("no outage instead of {before}"),
+        true => format!("the outage lasts {after} instead of {before}"),
+        false => format!("no clear change of the outage ({before} → {after})"),
+    };
+    if let Some(other) = other {
+        let is_alike = outage.verdict.is_change()
+            && other.estimate.looks_better() == outage.estimate.looks_better();
+        text += &format!(", {} {}", if is_alike { "and" } else { "but" }, other.describe(""));
+    }
+    text
+}
+
+fn describe_pass_time(time: &PassTime) -> String {
+    let Estimate { metric, values, .. } = &time.pass.estimate;
+    let flow = metric.operation().filter(|_| time.has_other_flows);
+    let mut text = format!(
+        "a pass{} takes {} instead of {}",
+        flow.map(|flow| format!(" through “{flow}”")).unwrap_or_default(),
+        format_value(metric, values.candidate),
+        format_number(metric, values.baseline)
+    );
+    if let Some(step) = time.step {
+        let link = match step.verdict.outcome() == time.pass.verdict.outcome() {
+            true if time.is_only_changed_step => "so",
+            true => "and",
+            false => "but",
+        };
+        text = format!(
+            "{} is {}, {link} {text}",
+            step.estimate.metric.subject(),
+            step.describe_size("at least ")
+        );
+    }
+    text + &time.cost.map(|cost| format!(", but {}", cost.describe(""))).unwrap_or_default()
+}
+
+fn describe_list(reason: Option<ListReason>, count: usize) -> String {
+    let reason = match reason {
+        Some(ListReason::OneRun) => return "All files have the same run.".into(),
+        Some(ListReason::DifferentLoads) => "have different loads",
+        _ => "form no regular groups",
+    };
+    format!("These {count} runs {reason}, so they are listed and not ranked.")
+}
+
+/// The name of a routing begins with “reads”.
+fn is_or_are(name: &str) -> &'static str {
+    if ReadRouting::all_labels().any(|reads| reads == name) { "are" } else { "is" }
+}
+
+fn of_all_clients(metric: &Metric) -> Metric {
+    match metric.clients {
+        Some(_) => Metric::new(metric.statistic, metric.scope.clone()),
+        None => metric.clone(),
+    }
+}
+
+/// A winner is one for all clients, so the change of one group is given as the largest.
+fn describe_for_all_clients(judged: &JudgedMetric) -> String {
+    let metric = &judged.estimate.metric;
+    let qualifier = match judged.verdict.outcome() {
+        Outcome::Undecided => "may be ",
+        _ if metric.clients.is_some() && judged.verdict.bound().is_none() => "up to ",
+        // Reads that alternate between two nodes are ranked by their mean, which no table shows.
+        _ if metric.statistic == Statistic::Mean && metric.scope != Scope::All => "on average ",
+        _ => return judged.describe(""),
+    };
+    let mut of_all = judged.clone();
+    of_all.estimate.metric = of_all_clients(metric);
+    of_all.describe(qualifier)
+}
+
+/// `reads 8.7× faster, throughput 89 % higher, but p99 may be 30 % slower`.
+fn describe_changes(changes: &[JudgedMetric]) -> String {
+    let mut text = String::new();
+    let mut previous: Option<&JudgedMetric> = None;
+    for judged in changes {
+        if let Some(previous) = previous {
+            let is_contrary = previous.estimate.looks_better() != judged.estimate.looks_better();
+            text += if is_contrary { ", but " } else { ", " };
+        }
+        text += &describe_for_all_clients(judged);
+        previous = Some(judged);
+    }
+    text
+}
+
+/// Explains in one line why a build exited: `B has ended (exit status: 3): no such disk.` The
+/// remaining lines of `problem` are the tail of the build's output.
+fn condense_problem(problem: &str) -> String {
+    let mut lines = problem.trim().lines();
+    let first = lines.next().unwrap_or_default();
+    match lines.next_back() {
+        Some(last) => {
+            let first_sentence = first.split(". ").next().unwrap_or(first);
+            format!("{first_sentence}: {}.", last.trim().trim_end_matches('.'))
+        }
+        None => format!("{}.", first.trim_end_matches('.')),
+    }
+}
+
+/// The most serious verdict, and where B is better in spite of it.
+fn describe_verdicts(labels: &[String], verdicts: &[OverallVerdict]) -> String {
+    let most_serious = verdicts.iter().copied().min().unwrap_or(OverallVerdict::NotChecked);
+    let mut clauses = Vec::from_iter(describe_rows_with(most_serious, labels, verdicts));
+    if most_serious != OverallVerdict::Better {
+        clauses.extend(describe_rows_with(OverallVerdict::Better, labels, verdicts));
+    }
+    clauses.join(", but ") + "."
+}
+
+/// `B is worse at 2 of 3 values`. `None` if no row has this verdict.
+fn describe_rows_with(
+    verdict: OverallVerdict,
+    labels: &[String],
+    verdicts: &[OverallVerdict],
+) -> Option<String> {
+    let matching = labels.iter().zip(verdicts).filter(|(_, other)| **other == verdict);
+    let matching = Vec::from_iter(matching.map(|(label, _)| label));
+    let place = match matching.as_slice() {
+        [] => return None,
+        [label] => format!("at {label}"),
+        all if all.len() == labels.len() => "throughout".into(),
+        some => format!("at {} of {} values", some.len(), labels.len()),
+    };
+    let finding = match verdict {
+        OverallVerdict::Mixed => "B is partly worse",
+        OverallVerdict::Worse => "B is worse",
+        OverallVerdict::NotChecked => "Not checked",
+        OverallVerdict::Inconclusive => "Not decided",
+        OverallVerdict::Better => "B is better",
+        OverallVerdict::NoRelevantDifference => "No relevant difference",
+    };
+    Some(format!("{finding} {place}"))
+}
