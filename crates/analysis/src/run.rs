@@ -26,6 +26,7 @@ mod passes;
 mod plan_fields;
 pub mod recovery;
 pub mod remote_progress;
+pub mod rough_percentiles;
 mod row_figures;
 pub mod run_counts;
 #[cfg(any(test, feature = "sample"))]

@@ -10,6 +10,7 @@
 //!
 //! Published reference values for the tests are in tests/fixtures/vectors.json.
 
+pub mod bounds;
 pub mod buckets;
 pub mod capacity;
 pub mod correlation;

@@ -15,6 +15,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+use crate::bounds::Bounds;
 use crate::buckets::{PercentileVisibility, percentile_visibility};
 use crate::distributions::t_quantile;
 use crate::series::autocorrelation;
@@ -145,6 +146,28 @@ pub fn section_percentiles_or_rates(
         (value > 0.0).then_some(value)
     };
     merge_into_sections(seconds).iter().map(positive_value).collect()
+}
+
+/// One stall may reach into this many sections.
+const SECTIONS_OF_STALL: usize = 2;
+
+/// For a percentile that single sections have too few samples for. The lower bound leaves out the
+/// slowest sections, so that it holds for most of the run. `None` if the run is too short or empty.
+pub fn bounds_across_sections(seconds: &[SparseHistogram], p: f64) -> Option<Bounds> {
+    if is_too_short(seconds) {
+        return None;
+    }
+    let mut sections = merge_into_sections(seconds);
+    sections.sort_by_cached_key(|section| section.latencies.value_at_quantile(p));
+    let bounds_of = |sections: &[Section]| {
+        let sum = SparseHistogram::sum(sections.iter().map(|section| &section.latencies));
+        let bounds = Bounds::of_quantile(p, sum.count(), |p| sum.value_at_quantile(p))?;
+        let is_hidden = percentile_visibility(p, sum.count()) == PercentileVisibility::Hidden;
+        Some(if is_hidden { Bounds::at_least(bounds.low) } else { bounds })
+    };
+    let whole = bounds_of(&sections)?;
+    let low = bounds_of(&sections[..SECTION_COUNT - SECTIONS_OF_STALL]).map_or(0.0, |it| it.low);
+    Some(Bounds { low: low.min(whole.low), ..whole })
 }
 
 /// This many standard errors are added to the estimated correlation.

@@ -244,7 +244,8 @@ mod tests {
         ExperimentView, PercentileCurveView, PeriodView, VariantView,
     };
     use fwit_analysis::experiment::{Experiment, stickiness_experiment};
-    use fwit_analysis::judgement::sentence::Headline;
+    use fwit_analysis::judgement::Scope;
+    use fwit_analysis::run::view::OperationKind;
     use fwit_chart::axis::ChartAxis;
     use fwit_plan::plan::preset_plan;
     use fwit_plan::plan::serialization::to_plan_file;
@@ -297,36 +298,10 @@ mod tests {
                 points: vec![[0.0, 1.0, 0.9, 1.1], [0.5, 2.0, 1.9, 2.1]],
             }],
             notes: vec![],
-            headline: Headline::default(),
             caveats: Default::default(),
             environment: vec![],
             calibration: vec![],
             plan: to_plan_file(&preset_plan("quick").unwrap()),
-        }
-    }
-
-    #[test]
-    fn stickiness_experiment_yields_recommendation() {
-        let mut view = sample_experiment_view();
-        let decide = |view: &ExperimentView, reads: f64, writes: f64| {
-            let medians = [(OperationKind::Read, reads), (OperationKind::Write, writes)];
-            let primaries =
-                medians.map(|(kind, ratio)| sample_median(Scope::Kind(kind), ratio)).into();
-            stickiness_recommendation(view, &JudgedVariant { primaries, ..Default::default() })
-        };
-        assert_eq!(decide(&view, 0.5, 0.5), None, "the variants differ in something else");
-        let sticky = "disable_leader_stickiness".to_string();
-        view.variants[0].changes = vec![(sticky.clone(), "true".into())];
-        view.variants[1].changes = vec![(sticky, "false".into())];
-        for (reads, writes, expected) in [
-            (20.0, 0.9, Some("Stickiness makes writes faster, but reads slower.")),
-            (0.5, 0.9, Some("Let clients stick to the leader.")),
-            (2.0, 2.0, Some("Don't let clients stick to the leader.")),
-            (1.0, 0.9, Some("Stickiness makes writes faster.")),
-            (1.0, 2.0, Some("Stickiness makes writes slower.")),
-            (1.0, 1.0, None),
-        ] {
-            assert_eq!(decide(&view, reads, writes), expected, "{reads} {writes}");
         }
     }
 
@@ -379,15 +354,6 @@ mod tests {
         let about = describe_experiment_design(&experiment);
         assert!(about.contains("not sticky against sticky: 10 pairs of 8 s"), "{about}");
         assert!(about.contains("about 3 min"), "{about}");
-    }
-
-    #[test]
-    fn condenses_a_problem_to_one_line() {
-        let text =
-            "B has exited (exit status: 3). Its output is in /b.log, and ends with:\none\ntwo.";
-        assert_eq!(condense_problem(text), "B has exited (exit status: 3): two.");
-        let silent = "B has exited. It printed nothing.";
-        assert_eq!(condense_problem(silent), silent);
     }
 
     fn experiment_for_preset(preset_name: &str) -> Experiment {

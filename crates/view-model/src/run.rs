@@ -24,6 +24,7 @@ pub mod simulated;
 pub mod slowest_requests;
 pub(crate) mod stages;
 pub(crate) mod start_time;
+pub mod slowness_cause;
 pub mod stickiness;
 pub mod subscribers;
 pub mod table_cells;

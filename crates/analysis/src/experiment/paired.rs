@@ -47,16 +47,6 @@ fn mean(values: &[f64]) -> f64 {
     values.iter().sum::<f64>() / values.len().max(1) as f64
 }
 
-/// The estimated ratio allows for the order of the periods and for outliers, and plain means don't.
-/// These values have that ratio, and the same geometric mean as `means`.
-fn fit_to_ratio(means: Sides<f64>, ratio: f64) -> Sides<f64> {
-    let correction = (ratio * means.baseline / means.candidate).sqrt();
-    if !correction.is_normal() {
-        return means;
-    }
-    Sides::new(means.baseline / correction, means.candidate * correction)
-}
-
 pub(super) fn to_ratios(interval: LogRatioInterval) -> [f64; 2] {
     [libm::exp(interval.low), libm::exp(interval.high)]
 }
@@ -123,14 +113,13 @@ impl PairTests<'_> {
                 .map(to_ratios),
         };
         let estimate = Estimate::new(paired.metric.clone(), paired.means());
-        let ratio = if has_ratios { comparison.ratio() } else { estimate.ratio };
-        Estimate {
-            ratio,
-            values: fit_to_ratio(estimate.values, ratio),
-            interval: result.interval.map(to_ratios),
-            basis,
-            ..estimate
-        }
+        let interval = result.interval.map(to_ratios);
+        // The change is that of the two means. Only if outliers or a drift have moved it out of its
+        // confidence interval is it the estimate that allows for those.
+        let is_distorted = has_ratios
+            && interval.is_some_and(|[low, high]| !(low..=high).contains(&estimate.ratio));
+        let ratio = if is_distorted { comparison.ratio() } else { estimate.ratio };
+        Estimate { ratio, interval, basis, is_approximate: is_distorted, ..estimate }
     }
 
     pub fn report(&self, tested: &TestedMetric, verdict: Verdict) -> ReportedMetric {

@@ -66,6 +66,10 @@ impl<'a> EvidenceBuilder<'a> {
     fn with_objections(&self, mut estimate: Estimate) -> Estimate {
         estimate.is_lower_bound = estimate.limits.iter().any(|limit| *limit != ValueLimit::Exact);
         estimate.flaw = self.find_flaw(&estimate);
+        if estimate.are_bounds_apart && may_limits_reduce_change(&estimate) {
+            estimate.is_lower_bound = false;
+            estimate.is_approximate = true;
+        }
         self.allow_for_peaks(&mut estimate);
         estimate.error = self.generator_error(&estimate);
         estimate
@@ -222,12 +226,15 @@ impl EvidenceBuilder<'_> {
     }
 }
 
-/// A value that is only a limit proves a change if that is large, and the true value can only make
-/// it larger.
-fn flaw_of_limits(estimate: &Estimate) -> Option<Reason> {
+fn may_limits_reduce_change(estimate: &Estimate) -> bool {
     let Sides { baseline: before, candidate: after } = estimate.limits;
     let (smaller, larger) = if estimate.ratio > 1.0 { (before, after) } else { (after, before) };
-    let may_be_no_change = smaller == ValueLimit::AtLeast || larger == ValueLimit::AtMost;
+    smaller == ValueLimit::AtLeast || larger == ValueLimit::AtMost
+}
+
+/// A value that is only a limit proves a change if that is large, and the true value can't undo it.
+fn flaw_of_limits(estimate: &Estimate) -> Option<Reason> {
+    let may_be_no_change = may_limits_reduce_change(estimate) && !estimate.are_bounds_apart;
     let proves_change = !may_be_no_change && estimate.is_large_ratio(estimate.ratio);
     if !estimate.is_lower_bound || proves_change {
         None

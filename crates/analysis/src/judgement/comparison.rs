@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 
 use fwit_quantities::sample::error_share;
 use fwit_quantities::sides::Sides;
+use fwit_stats::bounds::Bounds;
 use fwit_stats::multiplicity::hochberg_adjust;
 use fwit_stats::repeats::{find_disturbed_groups, geometric_mean};
 use serde::Serialize;
@@ -403,6 +404,9 @@ pub struct MetricValue {
     pub is_approximate: bool,
     #[serde(skip)]
     pub has_enough_samples: bool,
+    /// Of the typical value. `None` unless all repeats have some.
+    #[serde(skip)]
+    pub bounds: Option<Bounds>,
     /// Whether there is no typical value because all repeats have 0.
     #[serde(skip)]
     pub is_rounded_to_zero: bool,
@@ -439,6 +443,7 @@ impl MetricValue {
             is_lower_bound: shown.iter().any(|found| found.limit == ValueLimit::AtLeast),
             is_approximate: shown.iter().any(|found| found.is_approximate),
             has_enough_samples: 2 * reliable > shown.len(),
+            bounds: typical_bounds(&found),
             is_rounded_to_zero,
             change: None,
         }
@@ -459,6 +464,15 @@ impl MetricValue {
     fn exact_values(&self) -> &[f64] {
         if self.limit() == ValueLimit::Exact { &self.values } else { &[] }
     }
+}
+
+fn typical_bounds(found: &[RunValue]) -> Option<Bounds> {
+    let each = found.iter().map(|found| found.bounds).collect::<Option<Vec<_>>>()?;
+    let mean = |end: fn(&Bounds) -> f64| geometric_mean(&Vec::from_iter(each.iter().map(end)));
+    Some(Bounds {
+        low: mean(|it| it.low).unwrap_or(0.0),
+        high: mean(|it| it.high).unwrap_or(f64::INFINITY),
+    })
 }
 
 fn values_of_failures(metric: &Metric, runs: &[&RunView], measure: Measure) -> Vec<RunValue> {

@@ -30,7 +30,7 @@ pub enum Conclusion<'a> {
     },
     /// The finding is the share of responses that has changed, or a metric that is not comparable.
     NotComparable(Reason, &'a JudgedMetric),
-    /// A large change that the noise could explain.
+    /// A large change that the noise, or the few samples, could explain.
     MayBeNoise(&'a JudgedMetric),
     /// The load generator's own error leaves this finding undecided, and perhaps others beside it.
     Masked(&'a Judgement, &'a JudgedMetric),
@@ -39,6 +39,8 @@ pub enum Conclusion<'a> {
     /// equivalent ones.
     PartlyEquivalent(&'a Judgement),
     Undecided,
+    /// Not even the typical latency has a verdict, for lack of samples.
+    TooFewRequests,
     NoValues,
 }
 
@@ -58,6 +60,12 @@ impl JudgedMetric {
 
     fn may_be_noise(&self) -> bool {
         let estimate = &self.estimate;
+        // Of many rare operations, some always differ.
+        if estimate.basis == Basis::TooFewSamples {
+            return self.is_broad()
+                && self.verdict.outcome() == Outcome::Undecided
+                && estimate.is_large_ratio(estimate.ratio);
+        }
         let is_notable = match (estimate.metric.statistic, estimate.metric.operation()) {
             (Statistic::Share(_), op) => {
                 op.is_none() || estimate.ratio >= MIN_UNPROVEN_OPERATION_FACTOR
@@ -156,6 +164,11 @@ impl<'a> Conclusion<'a> {
         if all().next().is_none() {
             return Conclusion::NoValues;
         }
+        let mut typical =
+            all().filter(|it| it.is_broad() && it.estimate.metric.is_typical_latency()).peekable();
+        if typical.peek().is_some() && typical.all(|it| it.estimate.basis == Basis::TooFewSamples) {
+            return Conclusion::TooFewRequests;
+        }
         let decisive =
             all().filter(|judged| judged.is_decisive() && judged.verdict.masked_by().is_none());
         let mut decisive = decisive.peekable();
@@ -217,6 +230,7 @@ impl<'a> Conclusion<'a> {
             Conclusion::NotComparable(..) | Conclusion::Masked(..) => 0.0,
             // Between -1 and 0, and higher for a larger change.
             Conclusion::MayBeNoise(judged) => -1.0 / (1.0 + judged.weight()),
+            Conclusion::TooFewRequests => -1.5,
             Conclusion::Undecided => -2.0,
             Conclusion::PartlyEquivalent(_) => -2.5,
             Conclusion::Equivalent => -3.0,

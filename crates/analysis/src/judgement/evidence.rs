@@ -33,7 +33,7 @@ pub enum Role {
 /// What is known of an estimate's noise.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Basis {
-    /// Fewer than ten samples are above the percentile.
+    /// Fewer than ten samples are above the percentile, and its bounds leave the change open.
     TooFewSamples,
     /// The interval, if there is one, covers only the noise within the runs.
     SingleRuns,
@@ -91,8 +91,10 @@ pub struct Estimate {
     pub interval: Option<[f64; 2]>,
     pub basis: Basis,
     pub limits: Sides<ValueLimit>,
-    /// Whether a value comes from the coarse data of a link.
+    /// Whether the ratio is not exactly that of the true values, as with the coarse data of a link.
     pub is_approximate: bool,
+    /// Whether the bounds of the two values are more than the margin apart.
+    pub are_bounds_apart: bool,
     // The evidence builder sets the remaining fields.
     pub role: Role,
     /// What is wrong with these two values.
@@ -117,6 +119,7 @@ impl Estimate {
             flaw: None,
             error: GeneratorError::default(),
             is_approximate: false,
+            are_bounds_apart: false,
             is_lower_bound: false,
         }
     }

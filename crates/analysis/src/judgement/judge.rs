@@ -8,15 +8,13 @@ use serde::{Deserialize, Serialize};
 use super::evidence::{Basis, Estimate, Evidence, Reason, Role};
 use super::generator_error::LoadGenerator;
 use super::metric::Metric;
-use super::statistic::{LARGE_TAIL_FACTOR, ResponseClass, Scope, Statistic};
+use super::statistic::{LARGE_FACTOR, ResponseClass, Scope, Statistic};
 use super::work::{MIN_ERROR_RISE, OutcomeShift, ShiftKind, WorkDifference};
 use crate::run::columns::BetterDirection;
 
 /// In JSON's `tendency`, values that differ by less are the same.
 const MIN_TENDENCY: f64 = 0.005;
 
-/// Without an interval, a value other than a tail must change by this factor, in either direction.
-const MIN_UNCONFIRMED_FACTOR: f64 = 1.2;
 /// A smaller change is within the precision of the histograms.
 const MIN_CHANGE: f64 = 0.01;
 
@@ -476,10 +474,7 @@ impl Estimate {
     }
 
     pub(super) fn is_large_ratio(&self, ratio: f64) -> bool {
-        if self.metric.is_tail() {
-            return ratio.max(1.0 / ratio) >= LARGE_TAIL_FACTOR;
-        }
-        is_large_change(ratio)
+        ratio.max(1.0 / ratio) >= self.metric.statistic.large_factor() - f64::EPSILON
     }
 
     /// The outcome if both sides have done the same work.
@@ -591,7 +586,7 @@ pub enum ChangeAssessment {
 
 /// Whether a change is worth naming although it is not confirmed.
 pub(super) fn is_large_change(ratio: f64) -> bool {
-    ratio.max(1.0 / ratio) >= MIN_UNCONFIRMED_FACTOR - f64::EPSILON
+    ratio.max(1.0 / ratio) >= LARGE_FACTOR - f64::EPSILON
 }
 
 #[cfg(test)]

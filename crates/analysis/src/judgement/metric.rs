@@ -4,6 +4,7 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::import_source::LATENCY_STEP_US;
 use fwit_run_file::leadership::MIN_OUTAGE;
+use fwit_stats::bounds::Bounds;
 use serde::{Deserialize, Serialize};
 
 use super::failures::{are_most_requests, has_mostly_failed};
@@ -164,11 +165,10 @@ impl Metric {
     /// For the spread, or the percentile of a group.
     pub(crate) fn value_by_home(&self, clients: &ClientGroups) -> Option<RunValue> {
         let found = |value, has_enough_samples, is_approximate| RunValue {
-            value,
-            limit: ValueLimit::Exact,
             is_approximate,
             has_enough_samples,
-            is_of_failures: false,
+            bounds: has_enough_samples.then_some(Bounds::exact(value)),
+            ..RunValue::new(value, ValueLimit::Exact)
         };
         let Statistic::Percentile(quantile) = self.statistic else {
             let spread = Spread::find(clients.homes(), Requests::READS).ok()?;
@@ -260,20 +260,33 @@ impl Metric {
             false => 1.0 / run.file.window.measured_s,
         };
         let has_resolution = resolution.is_finite() && resolution > 0.0;
-        has_resolution.then_some(RunValue { value: resolution, limit: ValueLimit::AtMost, ..found })
+        let bounds = found.bounds.map(|it| Bounds { low: 0.0, high: it.high.max(resolution) });
+        let rounded = RunValue { value: resolution, limit: ValueLimit::AtMost, bounds, ..found };
+        has_resolution.then_some(rounded)
     }
 
     pub(super) fn reported_value_in(&self, run: &RunView, measure: Measure) -> Option<RunValue> {
         let of_row = |row: &StatsRow| {
             let column = self.column()?;
             let is_lower_bound = column.is_lower_bound(row, measure);
+            let limit = if is_lower_bound { ValueLimit::AtLeast } else { ValueLimit::Exact };
+            let found = RunValue::new(column.comparison_value(row, measure)?, limit);
+            let has_enough_samples = column.is_reliable(row, measure);
+            let bounds = match column {
+                _ if has_enough_samples => found.bounds,
+                StatColumn::Percentile(percentile) => {
+                    let rough = run.rough_percentiles.bounds_us(&self.scope, measure, percentile);
+                    rough.map(|it| if is_lower_bound { Bounds::at_least(it.low) } else { it })
+                }
+                _ => None,
+            };
             Some(RunValue {
-                value: column.comparison_value(row, measure)?,
-                limit: if is_lower_bound { ValueLimit::AtLeast } else { ValueLimit::Exact },
                 is_approximate: row.latency(measure).is_approximate,
-                has_enough_samples: column.is_reliable(row, measure),
+                has_enough_samples,
+                bounds,
                 is_of_failures: has_mostly_failed(run)
                     || is_lower_bound && has_mostly_untimed_errors(run, &self.scope),
+                ..found
             })
         };
         let found = match &self.scope {
@@ -300,8 +313,28 @@ pub(crate) struct RunValue {
     pub limit: ValueLimit,
     pub is_approximate: bool,
     pub has_enough_samples: bool,
+    /// Of the true value, as far as few samples or a limit leave it open. `None` if they are unknown.
+    pub bounds: Option<Bounds>,
     /// Whether so many requests failed that it says nothing about speed.
     pub is_of_failures: bool,
+}
+
+impl RunValue {
+    fn new(value: f64, limit: ValueLimit) -> RunValue {
+        let bounds = match limit {
+            ValueLimit::Exact => Bounds::exact(value),
+            ValueLimit::AtLeast => Bounds::at_least(value),
+            ValueLimit::AtMost => Bounds { low: 0.0, high: value },
+        };
+        RunValue {
+            value,
+            limit,
+            is_approximate: false,
+            has_enough_samples: true,
+            bounds: Some(bounds),
+            is_of_failures: false,
+        }
+    }
 }
 
 /// These errors may have come at once, so a few slow requests would decide the percentiles.
@@ -325,52 +358,42 @@ fn has_mostly_untimed_errors(run: &RunView, scope: &Scope) -> bool {
 
 fn fault_value(run: &RunView, figure: FaultFigure) -> Option<RunValue> {
     let fault = main_fault(run)?;
-    let (value, is_exact) = match figure {
-        FaultFigure::Outage => fault.outage.map_or((0.0, true), |outage| {
-            (outage.duration().0 as f64, outage.is_exact && !outage.is_ongoing)
-        }),
+    let value = match figure {
+        FaultFigure::Outage => match fault.outage {
+            Some(outage) if !outage.is_exact || outage.is_ongoing => {
+                let found = RunValue::new(outage.duration().0 as f64, ValueLimit::AtLeast);
+                return Some(RunValue { bounds: Some(outage.bounds_us()), ..found });
+            }
+            outage => outage.map_or(0.0, |outage| outage.duration().0 as f64),
+        },
         FaultFigure::Election => {
             let elections = run.file.leadership.iter().flat_map(|history| history.elections());
             let changes = elections.filter(|it| it.to.as_ref().is_some_and(|to| *to != it.from));
             let mut ends_s = changes.map(|election| election.at_s + election.no_leader_s);
             let end_s = ends_s
                 .find(|end_s| (fault.at_s..f64::from(fault.during.to_s + 1)).contains(end_s))?;
-            (Micros::from_secs(end_s - fault.at_s).0 as f64, true)
+            Micros::from_secs(end_s - fault.at_s).0 as f64
         }
         FaultFigure::LongestWait => {
             let has_timeouts = run.total.outcome_count(RequestOutcome::Timeout) > 0;
             let timeout_us = if has_timeouts { run.file.plan.load.timeout_ms * 1e3 } else { 0.0 };
-            (timeout_us.max(run.total.cluster.max_us as f64), true)
+            timeout_us.max(run.total.cluster.max_us as f64)
         }
         FaultFigure::ThroughputAfter => {
-            (fault.after.as_ref()?.total.value(PhaseFigure::Throughput)?.value, true)
+            fault.after.as_ref()?.total.value(PhaseFigure::Throughput)?.value
         }
     };
-    // An outage in whole seconds may be up to two seconds longer.
-    let limit = if is_exact { ValueLimit::Exact } else { ValueLimit::AtLeast };
-    Some(RunValue {
-        value,
-        limit,
-        is_approximate: false,
-        has_enough_samples: true,
-        is_of_failures: false,
-    })
+    Some(RunValue::new(value, ValueLimit::Exact))
 }
 
 fn capacity_of(run: &RunView) -> Option<RunValue> {
     let capacity = run.file.capacity.as_ref()?;
-    let is_found = matches!(capacity.found, CapacityFinding::Between | CapacityFinding::AtLeast);
-    is_found.then_some(RunValue {
-        value: capacity.per_s,
-        limit: if capacity.found == CapacityFinding::AtLeast {
-            ValueLimit::AtLeast
-        } else {
-            ValueLimit::Exact
-        },
-        is_approximate: false,
-        has_enough_samples: true,
-        is_of_failures: false,
-    })
+    let limit = match capacity.found {
+        CapacityFinding::Between => ValueLimit::Exact,
+        CapacityFinding::AtLeast => ValueLimit::AtLeast,
+        _ => return None,
+    };
+    Some(RunValue::new(capacity.per_s, limit))
 }
 
 pub(super) fn latency_step_us(file: &RunFile) -> Option<f64> {

@@ -3,6 +3,7 @@
 //!
 //! The main metrics differ between the kinds of comparison, because programs read them from JSON.
 
+use fwit_stats::bounds::Bounds;
 use fwit_stats::buckets::{PercentileVisibility, percentile_visibility};
 
 use super::evidence::Role;
@@ -119,7 +120,7 @@ pub(super) fn for_groups(
         list.add_each(Role::Selected, displayed, &frequent);
         list.add_each(Role::Selected, displayed, &flows);
     }
-    for scope in frequent.iter().chain(&rare) {
+    for scope in broad.iter().filter(|it| **it != Scope::All).chain(&frequent).chain(&rare) {
         if let Some(tail) = available.overlooked_tail(typical, scope) {
             list.add(Role::Supplementary, tail, scope);
         }
@@ -227,21 +228,21 @@ impl AvailableValues<'_> {
             .find(|tail| 2 * self.count(*tail, scope, is_usable) > known)
     }
 
-    /// An operation's tail, if it differs widely between the runs although neither its `typical`
-    /// latency nor the tail of all operations does.
+    /// The tail of some of the requests, if it is far higher in one run than in another, although
+    /// neither their `typical` latency nor the tail of all requests is.
     fn overlooked_tail(&self, typical: Statistic, scope: &Scope) -> Option<Statistic> {
-        let tail = self.highest_tail(typical, scope, |value| value.has_enough_samples)?;
-        let is_covered =
-            self.differs_widely(typical, scope) || self.differs_widely(tail, &Scope::All);
-        (!is_covered && self.differs_widely(tail, scope)).then_some(tail)
-    }
-
-    fn differs_widely(&self, statistic: Statistic, scope: &Scope) -> bool {
-        let metric = Metric::new(statistic, scope.clone());
-        let values =
-            self.runs.iter().filter_map(|run| Some(metric.value_in(run, self.measure)?.value));
-        let lowest = values.clone().fold(f64::INFINITY, f64::min);
-        values.fold(0.0, f64::max) >= LARGE_TAIL_FACTOR * lowest
+        let highest = self.highest_tail(typical, scope, |_| true);
+        let reliable = self.highest_tail(typical, scope, |value| value.has_enough_samples);
+        highest.into_iter().chain(reliable).find(|tail| {
+            let metrics = [(*tail, scope), (typical, scope), (*tail, &Scope::All)]
+                .map(|(statistic, scope)| Metric::new(statistic, scope.clone()));
+            let of_run = |run: &&RunView| {
+                let [own, covering @ ..] =
+                    metrics.each_ref().map(|metric| metric.value_in(run, self.measure));
+                Some(TailOfRun::new(&own?, covering))
+            };
+            has_overlooked_rise(&Vec::from_iter(self.runs.iter().filter_map(of_run)), *tail)
+        })
     }
 
     /// The most frequent comes first.
@@ -253,4 +254,39 @@ impl AvailableValues<'_> {
         let names = rows.iter().filter_map(|row| row.op.as_ref()).filter(|op| seen.insert(*op));
         names.map(|op| Scope::Operation(op.clone())).collect()
     }
+}
+
+struct TailOfRun {
+    value: f64,
+    bounds: Option<Bounds>,
+    /// Of the figures that are always compared, and that usually change with it.
+    covering: [Option<Bounds>; 2],
+}
+
+impl TailOfRun {
+    fn new(own: &RunValue, covering: [Option<RunValue>; 2]) -> TailOfRun {
+        TailOfRun {
+            value: own.value,
+            bounds: own.bounds,
+            covering: covering.map(|found| found?.bounds),
+        }
+    }
+}
+
+/// Each run is compared with the lowest and the highest, so that thousands of runs are quick.
+fn has_overlooked_rise(runs: &[TailOfRun], tail: Statistic) -> bool {
+    let is_above = |a: Option<Bounds>, b: Option<Bounds>, factor: f64| {
+        a.zip(b).is_some_and(|(a, b)| a.is_above(b, factor))
+    };
+    let is_overlooked = |low: &TailOfRun, high: &TailOfRun| {
+        let mut covering = high.covering.into_iter().zip(low.covering);
+        high.value >= LARGE_TAIL_FACTOR * low.value
+            && is_above(high.bounds, low.bounds, 1.0 + tail.default_margin())
+            && !covering.any(|(high, low)| is_above(high, low, LARGE_TAIL_FACTOR))
+    };
+    let by_value = |a: &&TailOfRun, b: &&TailOfRun| a.value.total_cmp(&b.value);
+    let ends = runs.iter().min_by(by_value).zip(runs.iter().max_by(by_value));
+    ends.is_some_and(|(lowest, highest)| {
+        runs.iter().any(|run| is_overlooked(lowest, run) || is_overlooked(run, highest))
+    })
 }

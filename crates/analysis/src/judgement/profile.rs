@@ -129,12 +129,9 @@ impl RunProfile {
         let requested_rate =
             || fwit_plan::json::to_compact_string(&(load.rate_per_s, &load.stages, &load.flows));
         let has_incomplete_parts = file.describe_incomplete_parts().is_some();
-        let replaced_reads = file.plan.forwarded_reads().into_iter().filter_map(|read| {
-            let is_replaced = file.plan.read_from.is_some() && !file.plan.sends(read.name);
-            Some((read.name.into(), read.local.filter(|_| is_replaced)?.into()))
-        });
+        let replaced_reads = file.plan.replaced_reads().into_iter();
         RunProfile {
-            replaced_reads: replaced_reads.collect(),
+            replaced_reads: replaced_reads.map(|(planned, sent)| (planned.into(), sent.into())).collect(),
             capacity_limit: file.capacity.as_ref().map(|search| search.limit.clone()),
             has_unsent_load: file.describe_unsent_load().is_some() || has_incomplete_parts,
             has_incomplete_parts,

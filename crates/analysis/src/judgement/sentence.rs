@@ -77,8 +77,9 @@ pub fn describe_conclusion(conclusion: Conclusion, names: Sides<&str>, place: &s
             format!("Not comparable{place}: {}.", reason.describe())
         }
         Conclusion::MayBeNoise(judged) => {
-            format!("Undecided for {name}: {}{place}, which may be noise.", judged.describe(""))
+            format!("Undecided for {name}: {}{place}, {}.", judged.describe(""), judged.doubt())
         }
+        Conclusion::TooFewRequests => format!("Too few requests to compare {baseline} and {name}."),
         Conclusion::Masked(judgement, _) => describe_masked(judgement, place).unwrap_or_default(),
         Conclusion::PartlyEquivalent(judgement) => {
             format!(
@@ -141,7 +142,9 @@ fn describe_masked(judgement: &Judgement, place: &str) -> Option<String> {
 pub fn describe_open_figures(conclusion: Conclusion, judgement: &Judgement) -> Option<String> {
     const MAX_NAMED: usize = 3;
     let judgement = match conclusion {
-        Conclusion::Masked(..) | Conclusion::NotComparable(..) => return None,
+        Conclusion::Masked(..) | Conclusion::NotComparable(..) | Conclusion::TooFewRequests => {
+            return None;
+        }
         Conclusion::PartlyEquivalent(judgement) => judgement,
         Conclusion::Undecided if judgement.has_only_mean_latencies() => {
             return Some("Only mean latencies are known, so tails are not compared.".into());
@@ -149,7 +152,7 @@ pub fn describe_open_figures(conclusion: Conclusion, judgement: &Judgement) -> O
         _ => return describe_masked(judgement, ""),
     };
     if let Some(judged) = judgement.possible_regression() {
-        return Some(format!("Undecided: {}, which may be noise.", judged.describe("")));
+        return Some(format!("Undecided: {}, {}.", judged.describe(""), judged.doubt()));
     }
     if let Some(sentence) = describe_masked(judgement, "") {
         return Some(sentence);
@@ -243,6 +246,14 @@ impl Metric {
 }
 
 impl JudgedMetric {
+    /// Why a change that was measured is no verdict.
+    fn doubt(&self) -> &'static str {
+        match self.estimate.basis {
+            Basis::TooFewSamples => "but there are too few requests to tell",
+            _ => "which may be noise",
+        }
+    }
+
     /// `slower`, `lower` or `more even`.
     pub fn comparative(&self) -> &'static str {
         let Estimate { metric, ratio, .. } = &self.estimate;
@@ -262,7 +273,11 @@ impl JudgedMetric {
         }
         if self.estimate.metric.is_duration_of_fault() {
             let Sides { baseline, candidate } = self.estimate.values;
-            let bound = if self.estimate.is_lower_bound { at_least } else { "" };
+            let bound = match self.estimate {
+                Estimate { is_lower_bound: true, .. } => at_least,
+                Estimate { is_approximate: true, .. } => "≈",
+                _ => "",
+            };
             return format!(
                 "{bound}{:.1} s {}",
                 (candidate - baseline).abs() / 1e6,

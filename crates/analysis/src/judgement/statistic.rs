@@ -7,6 +7,8 @@ use crate::run::client_groups::Requests;
 
 /// Tails are noisy, so only a change by this factor is worth stating without a confidence interval.
 pub(super) const LARGE_TAIL_FACTOR: f64 = 2.0;
+/// The same for all other figures.
+pub(super) const LARGE_FACTOR: f64 = 1.2;
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Statistic {
@@ -51,6 +53,14 @@ impl FaultFigure {
 }
 
 impl Statistic {
+    /// A change by this factor, in either direction, is stated even without a confidence interval.
+    pub(crate) fn large_factor(self) -> f64 {
+        match self {
+            Statistic::Percentile(p) if p > 0.5 => LARGE_TAIL_FACTOR,
+            _ => LARGE_FACTOR,
+        }
+    }
+
     /// The smallest ratio that matters unless the user sets another, minus 1.
     pub fn default_margin(self) -> f64 {
         match self {

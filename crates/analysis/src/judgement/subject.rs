@@ -1,9 +1,11 @@
 //! Chooses what a result is about. The subject chooses its headline and its tiles.
 
+use std::cmp::Ordering;
+
 use super::metric::Metric;
-use super::statistic::{FaultFigure, Scope, Statistic};
-use crate::run::flows::{has_only_flows, leading_flow};
-use crate::run::view::{RunView, TimelineEventKind};
+use super::statistic::{FaultFigure, LARGE_FACTOR, Scope, Statistic};
+use crate::run::flows::has_only_flows;
+use crate::run::view::{Measure, RunView, TimelineEventKind};
 
 /// Of several, the first applies.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,14 +56,32 @@ impl Subject {
     }
 }
 
-/// The leading flow of the run with the most failed passes, if all runs consist of flows and have it.
+/// Of the flows that all runs have, if they consist of flows: the one with the most failed passes,
+/// or else with the largest change between the runs, or else with the most passes.
 fn common_flow(runs: &[&RunView]) -> Option<String> {
-    let leading = runs.iter().filter_map(|run| run.file.flows.get(leading_flow(&run.file)?));
-    let flow = leading.max_by_key(|flow| (flow.failed(), flow.completed, &flow.name))?;
-    let has_flow = |run: &&RunView| {
-        has_only_flows(run)
-            && run.file.capacity.is_none()
-            && run.file.flows.iter().any(|own| own.name == flow.name)
+    if !runs.iter().all(|run| has_only_flows(run) && run.file.capacity.is_none()) {
+        return None;
+    }
+    let rank = |name: &String| {
+        let of_run = |run: &&RunView| {
+            let flow = run.file.flows.iter().find(|flow| flow.name == *name)?;
+            Some((flow.failed(), flow.completed))
+        };
+        let counts = runs.iter().map(of_run).collect::<Option<Vec<_>>>()?;
+        let (failed, completed) = counts.into_iter().max()?;
+        (failed + completed > 0).then(|| (failed, change_of_median(runs, name), completed))
     };
-    runs.iter().all(has_flow).then(|| flow.name.clone())
+    let names = runs.first()?.file.flows.iter().map(|flow| &flow.name);
+    let ranked = names.filter_map(|name| Some((rank(name)?, name)));
+    let (_, name) = ranked.max_by(|(a, _), (b, _)| a.partial_cmp(b).unwrap_or(Ordering::Equal))?;
+    Some(name.clone())
+}
+
+/// The smallest ratio of the slowest run to the fastest that their bounds allow. 1 unless it is large.
+fn change_of_median(runs: &[&RunView], flow: &str) -> f64 {
+    let median = Metric::new(Statistic::Percentile(0.5), Scope::Operation(flow.into()));
+    let bounds = runs.iter().filter_map(|run| median.value_in(run, Measure::Cluster)?.bounds);
+    let slowest = bounds.clone().map(|it| it.low).fold(0.0, f64::max);
+    let ratio = slowest / bounds.map(|it| it.high).fold(f64::INFINITY, f64::min);
+    if ratio >= LARGE_FACTOR { ratio } else { 1.0 }
 }

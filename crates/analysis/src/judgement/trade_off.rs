@@ -162,16 +162,17 @@ impl<'a> TradeOffEvidence<'a> {
         Some(Clause::required_price(Statement::PeaksOfReads(peaks)))
     }
 
-    /// A tail or a single operation, if it is the `first` finding or the only price.
+    /// A tail or a single operation, if it is the `first` finding or the only slower latency.
     fn add_other_figures(&self, clauses: &mut Vec<Clause<'a>>, first: &'a JudgedMetric) {
         if clauses.iter().all(|clause| !clause.figures.contains(&first)) {
             clauses.insert(0, Clause::of_figure(first));
         }
-        if clauses.iter().all(|clause| clause.is_gain) {
-            let costs = self.judgement.metrics.iter().filter(|judged| {
-                judged.verdict.outcome() == Outcome::Worse && judged.estimate.metric.is_latency()
-            });
-            clauses.extend(most_important(costs).map(Clause::of_figure));
+        let is_slower = |judged: &JudgedMetric| {
+            judged.verdict.outcome() == Outcome::Worse && judged.estimate.metric.is_latency()
+        };
+        if !clauses.iter().flat_map(|clause| &clause.figures).any(|judged| is_slower(judged)) {
+            let slower = most_important(self.judgement.metrics.iter().filter(|it| is_slower(it)));
+            clauses.extend(slower.map(|it| Clause { is_required: true, ..Clause::of_figure(it) }));
         }
     }
 

@@ -1,14 +1,13 @@
 //! The figures of a run before, during and after each of its faults. Figures of the whole run would
 //! blend these phases.
 
-use std::ops::RangeInclusive;
-
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::Measure;
 use fwit_run_file::flows::FlowResult;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::percentiles::{Percentile, PercentileVisibility, percentile_visibility};
 use fwit_run_file::timeline::TimelineEventKind;
+use fwit_stats::bounds::Bounds;
 use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize};
 
@@ -109,36 +108,42 @@ impl Phase {
     }
 
     /// From the lowest to the highest value of its sections. `None` unless all have one.
-    fn spread(&self, figure: PhaseFigure) -> Option<RangeInclusive<f64>> {
+    fn spread(&self, figure: PhaseFigure) -> Option<Bounds> {
         let values = self.sections.iter().map(|section| Some(section.value(figure)?.value));
         let values: Vec<f64> = values.collect::<Option<_>>()?;
         let lowest = values.iter().copied().reduce(f64::min)?;
         let highest = values.iter().copied().reduce(f64::max)?;
-        Some(lowest..=highest)
+        Some(Bounds { low: lowest, high: highest })
     }
 
     /// The ratio of this phase's figure to that of an earlier one.
     pub fn change_from(&self, earlier: &Phase, figure: PhaseFigure) -> Option<PhaseChange> {
         let before = earlier.total.value(figure).filter(|before| before.value > 0.0)?;
-        let ratio = self.total.value(figure)?.value / before.value;
+        let after = self.total.value(figure)?;
+        let ratio = after.value / before.value;
         let statistic = match figure {
             PhaseFigure::Latency { percentile, .. } => Statistic::Percentile(percentile.quantile()),
             PhaseFigure::Throughput => Statistic::Throughput,
         };
         let is_large = (ratio - 1.0).abs() >= MIN_CLEAR_CHANGE.max(statistic.default_margin());
-        let are_disjoint = match (earlier.spread(figure), self.spread(figure)) {
-            (Some(other), Some(own)) => own.start() > other.end() || own.end() < other.start(),
-            _ => false,
+        let are_apart = match earlier.spread(figure).zip(self.spread(figure)) {
+            Some((other, own)) => own.is_apart_from(other, 1.0),
+            // The bounds don't cover the noise between seconds, so the change must be larger.
+            None => after.bounds.is_apart_from(before.bounds, statistic.large_factor()),
         };
-        Some(PhaseChange { ratio, is_clear: is_large && are_disjoint })
+        let is_rough = before.is_rough || after.is_rough;
+        Some(PhaseChange { ratio, is_clear: is_large && are_apart, is_rough })
     }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct PhaseChange {
     pub ratio: f64,
-    /// Whether it matters, and each section of one phase is beyond each of the other.
+    /// Whether it matters, and each section of one phase is beyond each of the other. Without such
+    /// sections, the bounds of the whole phases must be far apart.
     pub is_clear: bool,
+    /// Whether one of its figures rests on few samples.
+    pub is_rough: bool,
 }
 
 /// The requests or passes that ended in some seconds.
@@ -187,15 +192,18 @@ impl Section {
     /// `None` if it has too few samples.
     pub fn value(&self, figure: PhaseFigure) -> Option<FigureValue> {
         let PhaseFigure::Latency { measure, kind, percentile } = figure else {
-            let value = self.successes as f64 / f64::from(self.length_s);
-            return Some(FigureValue { value, is_rough: false });
+            let length_s = f64::from(self.length_s);
+            let (value, is_rough) = (self.successes as f64 / length_s, false);
+            let bounds = Bounds::of_rate(self.successes, length_s);
+            return Some(FigureValue { value, bounds, is_rough });
         };
         let latency =
             self.latencies[LATENCIES.iter().position(|known| *known == (measure, kind))?];
         let visibility = percentile_visibility(percentile.quantile(), latency.count);
         let is_rough = visibility == PercentileVisibility::Greyed;
+        let (value, bounds) = (latency.at_us[percentile] as f64, latency.bounds_us[percentile]?);
         (visibility != PercentileVisibility::Hidden)
-            .then_some(FigureValue { value: latency.at_us[percentile] as f64, is_rough })
+            .then_some(FigureValue { value, bounds, is_rough })
     }
 }
 
@@ -203,13 +211,17 @@ impl Section {
 struct SectionLatency {
     count: u64,
     at_us: [u64; 5],
+    bounds_us: [Option<Bounds>; 5],
 }
 
 impl SectionLatency {
     fn new(times: &SparseHistogram) -> SectionLatency {
         let at_us =
             Percentile::ALL.map(|p| times.value_at_quantile(p.quantile()).unwrap_or_default());
-        SectionLatency { count: times.count(), at_us }
+        let count = times.count();
+        let bounds_us = Percentile::ALL
+            .map(|p| Bounds::of_quantile(p.quantile(), count, |p| times.value_at_quantile(p)));
+        SectionLatency { count, at_us, bounds_us }
     }
 }
 
@@ -232,6 +244,7 @@ pub enum PhaseFigure {
 pub struct FigureValue {
     /// In the unit of its [`PhaseFigure`].
     pub value: f64,
+    pub bounds: Bounds,
     /// Whether it rests on few samples.
     pub is_rough: bool,
 }

@@ -8,6 +8,7 @@ use std::ops::Range;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{PerSecondRecord, RunFile};
 use fwit_run_file::leadership::{MIN_OUTAGE, WriteGap};
+use fwit_stats::bounds::Bounds;
 use serde::{Deserialize, Serialize};
 
 pub use self::silence::SecondActivity;
@@ -56,11 +57,24 @@ pub struct Outage {
     pub is_ongoing: bool,
     /// If not, only its whole seconds are known, or pauses of fwit were subtracted.
     pub is_exact: bool,
+    /// How much longer it may have been if it is not exact, s. `None` if that is unknown.
+    #[serde(default)]
+    pub uncertainty_s: Option<f64>,
 }
 
 impl Outage {
     pub fn duration(&self) -> Micros {
         Micros::from_secs((self.until_s - self.from_s).max(0.0))
+    }
+
+    pub fn bounds_us(&self) -> Bounds {
+        let low = self.duration().0 as f64;
+        match self.uncertainty_s {
+            _ if self.is_ongoing => Bounds::at_least(low),
+            _ if self.is_exact => Bounds::exact(low),
+            Some(seconds) => Bounds { low, high: low + Micros::from_secs(seconds).0 as f64 },
+            None => Bounds::at_least(low),
+        }
     }
 
     /// `5.17 s`, `at least 11 s`.
@@ -110,17 +124,19 @@ pub fn find_outages(file: &RunFile) -> Vec<Outage> {
 /// timed exactly, so they replace the whole seconds without a success that they overlap.
 pub fn find_outages_in(file: &RunFile, seconds: &[SecondActivity]) -> Vec<Outage> {
     let end_s = seconds.last().map_or(f64::INFINITY, |last| f64::from(last.t_s) + 1.0);
-    let outage = |from_s, until_s, scope, is_exact| Outage {
+    let outage = |from_s, until_s, scope| Outage {
         from_s,
         until_s,
         scope,
-        is_exact,
+        is_exact: false,
+        // Up to a second at each end.
+        uncertainty_s: Some(2.0),
         is_ongoing: until_s >= end_s,
     };
     let silences = |seconds: &[SecondActivity], scope| {
         let is_continuous = scope == OutageScope::All && has_continuous_demand(file);
         let ranges = find_silences(file, seconds, is_continuous).into_iter();
-        let to_outage = |it: Range<u32>| outage(it.start.into(), it.end.into(), scope, false);
+        let to_outage = |it: Range<u32>| outage(it.start.into(), it.end.into(), scope);
         Vec::from_iter(ranges.map(to_outage))
     };
     let of_all = silences(seconds, OutageScope::All);
@@ -130,8 +146,14 @@ pub fn find_outages_in(file: &RunFile, seconds: &[SecondActivity]) -> Vec<Outage
     );
 
     let mut outages = Vec::new();
-    for gap in write_gaps_of_cluster(file).iter().filter(|gap| gap.until_s > file.window.warmup_s) {
-        let of_writes = outage(gap.from_s, gap.until_s, OutageScope::Writes, !gap.is_lower_bound);
+    for recorded in file.leadership.iter().flat_map(|leadership| &leadership.gaps) {
+        let gap = without_own_pauses(recorded).filter(|gap| gap.until_s > file.window.warmup_s);
+        let Some(gap) = gap else { continue };
+        let of_writes = Outage {
+            is_exact: !gap.is_lower_bound,
+            uncertainty_s: recorded.paused_s.filter(|_| !recorded.is_lower_bound),
+            ..outage(gap.from_s, gap.until_s, OutageScope::Writes)
+        };
         let is_of_all = of_all.iter().any(|silence| silence.overlaps(&of_writes));
         outages.push(if is_of_all {
             Outage { scope: OutageScope::All, ..of_writes }

@@ -14,6 +14,7 @@ use fwit_stats::sparse::SparseHistogram;
 
 use super::headline_warnings;
 use super::heat_map::{self, build_log_histogram};
+use super::rough_percentiles::RoughPercentiles;
 use super::selection::RunSelection;
 use super::time_buckets::{BucketGrid, build_time_buckets};
 use super::view::{
@@ -21,6 +22,7 @@ use super::view::{
     LatencySummary, LogHistogram, Measure, OpSeries, PerSecondView, RunView, StatsRow,
     VirtualClientView,
 };
+use crate::judgement::Scope;
 
 pub(super) use super::row_figures::rate_per_second;
 pub use super::row_figures::{summarize_histogram, summarize_with_censored};
@@ -134,9 +136,31 @@ fn build_overview(
         warnings: list_count_warnings(file),
         ..RunView::new(file_for_view(file))
     };
+    view.rough_percentiles = find_rough_percentiles(file, measured, &view);
     view.client_groups = ClientGroups::from_run(file, view.is_steady());
     view.latency_groups = super::latency_groups::latency_groups_of_run(file, &view.client_groups);
     (view, times)
+}
+
+fn find_rough_percentiles(
+    file: &RunFile,
+    measured: &Measurements,
+    view: &RunView,
+) -> RoughPercentiles {
+    let mut rough = RoughPercentiles::default();
+    for row in [&view.total].into_iter().chain(&view.by_op) {
+        let scope = Scope::of_operation(row.op.as_deref());
+        for measure in [Measure::Cluster, Measure::Response] {
+            rough.add_requests((&scope, measure), row.latency(measure), measured, &view.ops);
+        }
+    }
+    for (kind, summary) in &view.by_kind {
+        rough.add_requests((&Scope::Kind(*kind), Measure::Cluster), summary, measured, &view.ops);
+    }
+    for (flow, row) in file.flows.iter().zip(&view.flows) {
+        rough.add_passes(flow, &row.cluster);
+    }
+    rough
 }
 
 /// The run without its measurements, but with the checks and write gaps that follow from them.

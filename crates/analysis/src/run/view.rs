@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::fault_phases::FaultPhases;
 use super::intervals::view::RunIntervalEstimates;
 use super::live_second::LiveSecond;
+use super::rough_percentiles::RoughPercentiles;
 use super::settings::{RunSettings, SettingsCache};
 use super::silent_nodes::SilentNodes;
 use super::stages::StageResults;
@@ -69,6 +70,8 @@ pub struct RunView {
     /// (`run::intervals::single_run_intervals`).
     #[serde(rename = "spread")]
     pub intervals: Option<RunIntervalEstimates>,
+    #[serde(default)]
+    pub rough_percentiles: RoughPercentiles,
     /// One row per operation.
     pub by_op: Vec<StatsRow>,
     /// One row for each of the file's flows, with its name as `op`.

@@ -181,6 +181,13 @@ impl PlanFile {
         ))
     }
 
+    /// Each read that `read_from` has replaced in the default mix, with the local read in its place.
+    pub fn replaced_reads(&self) -> Vec<(&str, &str)> {
+        let reads = self.forwarded_reads().into_iter();
+        let replaced = reads.filter(|read| self.read_from.is_some() && !self.sends(read.name));
+        replaced.filter_map(|read| Some((read.name, read.local?))).collect()
+    }
+
     /// Whether the nodes of its protocol report a leader.
     pub fn has_leader(&self) -> bool {
         match &self.cluster.custom {

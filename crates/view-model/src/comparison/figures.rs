@@ -53,6 +53,12 @@ impl Figures<'_> {
         if metric.clients.is_some() {
             return clients.peaks_us(requests).map(Vec::from).unwrap_or_default();
         }
+        // A change of the median of all clients belongs beside that median.
+        let whole = self.resolve(metric);
+        let mut of_groups = self.table.by_clients.iter().flat_map(|table| &table.metrics);
+        if self.table.cells[row].len() > 1 && !of_groups.any(|part| part.is_part_of(&whole)) {
+            return Vec::new();
+        }
         clients.medians_us(requests)
     }
 

@@ -13,7 +13,8 @@ use fwit_analysis::run::view::{Outage, RunView};
 use super::changes::SideEffect;
 use crate::library::trend::RunTrend;
 use crate::run::checks::CheckProblem;
-use crate::run::stickiness::{GroupFigures, SlownessCause};
+use crate::run::slowness_cause::SlownessCause;
+use crate::run::stickiness::GroupFigures;
 
 /// `group` and `row` are indexes into the grouping, and `run` into the compared runs. Changes are
 /// against the baseline, which is the first group.
@@ -29,6 +30,8 @@ pub enum Finding<'a> {
     Outage {
         run: usize,
         outage: Outage,
+        /// Whether no other run had one.
+        is_only: bool,
     },
     RequestsFailed {
         row: usize,
@@ -93,7 +96,9 @@ pub enum Finding<'a> {
     VerdictsByValue(&'a [OverallVerdict]),
 
     // What the second line adds.
-    Forwarding,
+    /// The routing has replaced the first read by the second.
+    ReplacedRead(String, String),
+    OtherMix,
     SaturatedLeader {
         rate_per_s: f64,
         is_routing_compared: bool,

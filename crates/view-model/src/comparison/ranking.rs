@@ -98,6 +98,12 @@ pub fn rank_findings<'a>(
     if let Some(problem) = problem {
         // The second line has room only for what would have been the headline.
         ranked.findings.truncate(1);
+        // A fault that only one side had explains more than the name of that side.
+        if matches!(problem, Finding::Outage { .. })
+            && caveats.line(Cause::UnplannedFaults).is_some()
+        {
+            ranked.findings = vec![Finding::Caveat(Cause::UnplannedFaults)];
+        }
         ranked.findings.insert(0, problem);
     }
     ranked

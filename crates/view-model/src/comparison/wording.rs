@@ -52,9 +52,10 @@ pub(super) fn describe_finding(finding: &Finding, names: Names) -> Vec<String> {
         Finding::EndedEarly(problem) => condense_problem(problem),
         Finding::EmptyRun { run } => format!("“{}” has no requests to compare.", names.runs[*run]),
         Finding::Check(problem) => problem.describe(),
-        Finding::Outage { run, outage } => {
+        Finding::Outage { run, outage, is_only } => {
             format!(
-                "“{}” had {} of {}.",
+                "{}“{}” had {} of {}.",
+                if *is_only { "Only " } else { "" },
                 names.runs[*run],
                 outage.label(),
                 outage.describe_duration()
@@ -120,9 +121,10 @@ pub(super) fn describe_finding(finding: &Finding, names: Names) -> Vec<String> {
         Finding::UselessNumbers => "Not checked: the numbers can't show a difference.".into(),
         Finding::VerdictsByValue(verdicts) => describe_verdicts(names.runs, verdicts),
 
-        Finding::Forwarding => {
-            "Followers forward reads to the leader, so going straight there saves a hop.".into()
+        Finding::ReplacedRead(planned, sent) => {
+            format!("The reads differ too: one side sent “{sent}” instead of “{planned}”.")
         }
+        Finding::OtherMix => "The mix of operations differs too.".into(),
         Finding::SaturatedLeader { rate_per_s, is_routing_compared } => {
             let consequence = match is_routing_compared {
                 true => "the fewer reads it serves, the shorter its queue",
@@ -131,7 +133,7 @@ pub(super) fn describe_finding(finding: &Finding, names: Names) -> Vec<String> {
             let rate = format_three_significant_digits(*rate_per_s);
             format!("The leader is saturated at {rate} requests/s, so {consequence}.")
         }
-        Finding::SlowClients(run, cause) => return Vec::from_iter(cause.describe(run)),
+        Finding::SlowClients(run, cause) => cause.describe(run),
         Finding::LeaderNotAmongNodes => MISSING_LEADER_NOTE.into(),
         Finding::NothingRedirected => "Nothing redirected, so stickiness had no effect.".into(),
         Finding::ClientGroups { group, is_of_one_repeat, figures } => {
@@ -531,4 +533,18 @@ fn describe_rows_with(
         OverallVerdict::NoRelevantDifference => "No relevant difference",
     };
     Some(format!("{finding} {place}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn condenses_a_problem_to_one_line() {
+        let text =
+            "B has exited (exit status: 3). Its output is in /b.log, and ends with:\none\ntwo.";
+        assert_eq!(condense_problem(text), "B has exited (exit status: 3): two.");
+        let silent = "B has exited. It printed nothing.";
+        assert_eq!(condense_problem(silent), silent);
+    }
 }

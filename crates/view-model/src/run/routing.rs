@@ -10,7 +10,9 @@ use super::stickiness::{MISSING_LEADER_NOTE, has_known_leader, is_often_redirect
 
 /// Whether the plans differ in where clients send their requests.
 pub fn differ_in_routing(runs: &[&RunView]) -> bool {
-    let routing_of = |run: &RunView| (run.is_sticky(), run.file.plan.read_from);
+    let routing_of = |run: &RunView| {
+        (run.is_sticky(), run.is_sticky() && run.file.plan.send_to_leader, run.file.plan.read_from)
+    };
     runs.iter().all(|run| run.file.source.is_none() && has_known_leader(run))
         && runs.windows(2).any(|pair| routing_of(pair[0]) != routing_of(pair[1]))
 }

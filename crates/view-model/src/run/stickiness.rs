@@ -6,7 +6,6 @@ use fwit_analysis::run::view::{OperationKind, RunView, VirtualClientView};
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
 
-use super::browser::find_browser_limit;
 use crate::filter_names::OPERATION_KINDS;
 use crate::number_format::{format_count_with_noun, join_with_and};
 
@@ -153,57 +152,15 @@ fn list_figures(groups: &[GroupFigure], kind: OperationKind) -> String {
     text
 }
 
-impl SlownessCause {
-    pub(crate) fn find(run: &RunView) -> Option<SlownessCause> {
-        find_slowness_cause(run, dividing_kind(run)?)
-    }
-
-    /// Whether it only repeats that the leader's clients are slow.
-    pub(crate) fn only_names_leader(self, run: &RunView) -> bool {
-        matches!(self, SlownessCause::SlowNodes)
-            && run.latency_groups.groups.last().is_some_and(is_on_leader)
-    }
-
-    pub(crate) fn describe(self, run: &RunView) -> Option<String> {
-        describe_slowness(run, self)
-    }
-}
-
-fn describe_slowness(run: &RunView, cause: SlownessCause) -> Option<String> {
-    let slow = run.latency_groups.groups.last()?;
-    let (subject, bound) = match &slow.nodes[..] {
-        _ if is_on_leader(slow) => ("The leader".into(), ""),
-        [(name, _)] => (format!("Node {name}"), ""),
-        _ => ("Each of the slow clients' nodes".into(), "at least "),
-    };
-    let compare = |RoundTrips { of_slow, of_fast }: RoundTrips| {
-        format!("round-trip time is {bound}{of_slow}, against {of_fast}")
-    };
-    Some(match cause {
-        SlownessCause::RedirectToLeader => {
-            "Followers redirect these requests to the leader, which adds a round trip.".into()
-        }
-        SlownessCause::Distance(rtts) => {
-            format!("{subject} is farther away: its {}.", compare(rtts))
-        }
-        SlownessCause::DistanceOfSomeNodes => {
-            "Only some of the slow clients' nodes are farther away.".into()
-        }
-        SlownessCause::SlowNodes => {
-            format!("{subject} responds more slowly; distance does not explain it.")
-        }
-    })
-}
-
 const MAX_NAMED_NODES: usize = 4;
 
 /// The analysis exports a group's role only as its label.
-fn is_on_leader(group: &LatencyGroup) -> bool {
+pub(super) fn is_on_leader(group: &LatencyGroup) -> bool {
     group.role.as_deref() == Some("leader")
 }
 
 /// The nodes that only one group's clients use.
-enum Place<'a> {
+pub(super) enum Place<'a> {
     Leader,
     /// All other groups are on the leader.
     Followers,
@@ -213,7 +170,7 @@ enum Place<'a> {
 
 impl<'a> Place<'a> {
     /// `None` if the group's nodes have clients of other groups too, and so explain nothing.
-    fn find(run: &RunView, group: &'a LatencyGroup) -> Option<Place<'a>> {
+    pub(super) fn find(run: &RunView, group: &'a LatencyGroup) -> Option<Place<'a>> {
         let names = group.nodes.iter().map(|(name, _)| name.as_str());
         let mut names = Vec::from_iter(names.filter(|name| !name.is_empty()));
         let others = || run.latency_groups.groups.iter().filter(|other| *other != group);
@@ -246,68 +203,8 @@ impl<'a> Place<'a> {
     }
 }
 
-/// Why the slowest clients are slow.
-#[derive(Clone, Copy, Debug)]
-pub enum SlownessCause {
-    RedirectToLeader,
-    /// All their nodes are far away.
-    Distance(RoundTrips),
-    DistanceOfSomeNodes,
-    /// None of their nodes is far away.
-    SlowNodes,
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct RoundTrips {
-    /// The shortest among the nodes of the slowest clients.
-    of_slow: Micros,
-    /// The longest among the nodes of the fastest clients.
-    of_fast: Micros,
-}
-
-/// One for each of the group's nodes. `None` if one is unknown.
-fn round_trips_of(run: &RunView, group: &LatencyGroup) -> Option<Vec<Micros>> {
-    let round_trip = |(name, _): &(String, u32)| {
-        run.file.nodes.iter().find(|node| *name == node.name)?.round_trip_us().map(Micros)
-    };
-    group.nodes.iter().map(round_trip).collect()
-}
-
 pub(crate) fn is_often_redirected(run: &RunView, kind: OperationKind) -> bool {
     run.by_op.iter().any(|row| run.kind_of(row) == Some(kind) && row.is_often_redirected())
-}
-
-fn find_slowness_cause(run: &RunView, kind: OperationKind) -> Option<SlownessCause> {
-    let fast = run.latency_groups.groups.first()?;
-    let slow = run.latency_groups.groups.last()?;
-    // Nodes explain nothing unless the slow clients have their own.
-    Place::find(run, slow)?;
-
-    let of_slow_nodes = round_trips_of(run, slow)?;
-    let round_trips = RoundTrips {
-        of_slow: *of_slow_nodes.iter().min()?,
-        of_fast: round_trips_of(run, fast)?.into_iter().max()?,
-    };
-    // A node is far away if its longer round trip explains more than half of the gap.
-    let gap_us = mean_of_kind_us(slow, kind)? - mean_of_kind_us(fast, kind)?;
-    let is_far = |rtt: &Micros| 2.0 * rtt.since(round_trips.of_fast).0 as f64 > gap_us;
-    let are_all_far = of_slow_nodes.iter().all(is_far);
-    let is_redirected = !is_on_leader(slow) && is_often_redirected(run, kind);
-
-    // Only distance can't come from a browser that is the limit.
-    if find_browser_limit(run).is_some() && (is_redirected || !are_all_far) {
-        None
-    } else if is_redirected && is_on_leader(fast) {
-        Some(SlownessCause::RedirectToLeader)
-    } else if are_all_far {
-        Some(SlownessCause::Distance(round_trips))
-    } else if of_slow_nodes.iter().any(is_far) {
-        Some(SlownessCause::DistanceOfSomeNodes)
-    } else if is_redirected {
-        None
-    } else {
-        Some(SlownessCause::SlowNodes)
-    }
 }
 
 /// Groups that differ by less are left to the tab Clients.

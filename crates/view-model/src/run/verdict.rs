@@ -21,7 +21,8 @@ use super::flows::{
 };
 use super::nodes::{Slowness, describe_election_outcome, find_slowness};
 use super::stages::describe_slowdown;
-use super::stickiness::{GroupFigures, SlownessCause};
+use super::slowness_cause::SlownessCause;
+use super::stickiness::GroupFigures;
 use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -132,7 +133,7 @@ fn verdict_on_speed(run: &RunView, delay: Option<(LoadGenerator, f64)>) -> RunVe
         shift.is_none() && problems.is_empty() && delay.is_none() && !has_only_flows(run);
 
     if let Some(groups) = GroupFigures::of_run(run).filter(|_| problems.is_empty()) {
-        let of_groups = SlownessCause::find(run).and_then(|it| it.describe(run));
+        let of_groups = SlownessCause::find(run).map(|it| it.describe(run));
         let sentences = [speed, groups.describe() + "."].into_iter().chain(of_groups.or(cause));
 
         return RunVerdict { states_only_medians, ..RunVerdict::from_sentences(sentences) };

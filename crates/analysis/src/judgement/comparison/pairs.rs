@@ -1,7 +1,5 @@
 //! The comparison of an experiment. Its pairs of periods are already judged.
 
-use fwit_stats::repeats::geometric_mean;
-
 use super::{Comparison, ComparisonCell, MetricValue};
 use crate::experiment::judged::{JudgedVariant, ReportedMetric};
 use crate::experiment::view::ExperimentView;
@@ -83,15 +81,10 @@ impl<'a> Comparison<'a> {
 }
 
 /// One for each variant. `judged` has the same order, and nothing for the baseline.
-///
-/// Each pair of variants has its own estimate of the baseline's value. The values are scaled to one
-/// of those, so that each has the judged ratio to it.
 fn values_of(metric: &Metric, judged: &[Vec<JudgedMetric>]) -> Vec<MetricValue> {
     let estimates = Vec::from_iter(judged.iter().map(|of_variant| {
         of_variant.iter().map(|it| &it.estimate).find(|estimate| estimate.metric == *metric)
     }));
-    let of_baseline = Vec::from_iter(estimates.iter().flatten().map(|it| it.values.baseline));
-    let common = geometric_mean(&of_baseline).filter(|_| of_baseline.len() > 1);
     let value = |typical: f64, limit| MetricValue {
         typical: Some(typical),
         is_lower_bound: limit == ValueLimit::AtLeast,
@@ -99,12 +92,10 @@ fn values_of(metric: &Metric, judged: &[Vec<JudgedMetric>]) -> Vec<MetricValue> 
         ..MetricValue::default()
     };
     let mut values = Vec::from_iter(estimates.iter().map(|estimate| {
-        let Some(estimate) = estimate else { return MetricValue::default() };
-        let scale = common.map_or(1.0, |common| common / estimate.values.baseline);
-        value(scale * estimate.values.candidate, estimate.limits.candidate)
+        estimate.map(|it| value(it.values.candidate, it.limits.candidate)).unwrap_or_default()
     }));
     if let Some(first) = estimates.iter().flatten().next() {
-        values[0] = value(common.unwrap_or(first.values.baseline), first.limits.baseline);
+        values[0] = value(first.values.baseline, first.limits.baseline);
     }
     values
 }

@@ -64,7 +64,9 @@ impl<'a> Estimator<'a> {
             geometric_mean(&before.positive_values)?,
             geometric_mean(&after.positive_values)?,
         );
+        let bounds = before.bounds.zip(after.bounds);
         let mut estimate = Estimate {
+            are_bounds_apart: bounds.is_some_and(|(a, b)| a.is_apart_from(b, 1.0 + metric.margin)),
             limits: Sides::new(before.limit(), after.limit()),
             is_approximate: before.is_approximate || after.is_approximate,
             ..Estimate::new(metric.clone(), values)
@@ -80,10 +82,7 @@ impl<'a> Estimator<'a> {
             Some(clients) if needs_samples && !metric.is_tail() => {
                 self.are_medians_apart(clients, index, groups)
             }
-            _ => {
-                before.has_enough_samples && after.has_enough_samples
-                    || !metric.is_tail() && self.are_samples_of_step_disjoint(metric, groups)
-            }
+            _ => before.has_enough_samples && after.has_enough_samples || estimate.are_bounds_apart,
         };
         if needs_samples && !has_enough_samples {
             estimate.basis = Basis::TooFewSamples;
@@ -96,22 +95,6 @@ impl<'a> Estimator<'a> {
             estimate.interval = intervals.interval_of(&estimate, measure, groups.candidate[0]);
         }
         Some(estimate)
-    }
-
-    /// A step of a long flow has few requests. They are enough if all of one side were faster.
-    fn are_samples_of_step_disjoint(&self, metric: &Metric, groups: Sides<&[usize]>) -> bool {
-        const MIN_SAMPLES: u64 = 16;
-        let range_us = |run: &RunView| {
-            let op = metric.operation()?;
-            let latency = run.row(Some(op))?.cluster;
-            let is_step =
-                run.file.flows.iter().flat_map(|flow| &flow.steps).any(|step| step.op == op);
-            (is_step && latency.count >= MIN_SAMPLES).then_some(latency.min_us..latency.max_us)
-        };
-        let (&[before], &[after]) = (groups.baseline, groups.candidate) else { return false };
-        range_us(self.runs[before])
-            .zip(range_us(self.runs[after]))
-            .is_some_and(|(a, b)| a.end < b.start || b.end < a.start)
     }
 
     /// Slow clients send few requests. Those are enough if their scatter can't explain the change.

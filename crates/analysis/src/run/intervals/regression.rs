@@ -12,9 +12,10 @@ use fwit_quantities::sample::Measure;
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::parse_decimal;
 use fwit_run_file::format::RunFile;
+use fwit_stats::bounds::Bounds;
 use fwit_stats::sections::{
     MIN_SECONDS_FOR_INTERVAL, RatioWithInterval, RunEstimates, SectionEstimate,
-    section_percentiles_or_rates,
+    bounds_across_sections, section_percentiles_or_rates,
 };
 
 use super::other_load::describe_other_load;
@@ -24,39 +25,34 @@ use crate::judgement::{
     Estimate, EvidenceBuilder, Metric, Outcome, RuleEvidence, RunProfile, Scope, Statistic,
     judge_rule,
 };
-use crate::run::columns::StatColumn;
-use crate::run::view::{Percentile, RunView, StatsRow};
+use crate::run::view::{RunView, StatsRow};
 
 /// Of all rules together. Each gets an equal share of it.
 const FALSE_ALARM_RATE: f64 = 0.05;
-
-/// The metric that a rule applies to.
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum RuleMetric {
-    /// Successful requests per second.
-    Rate,
-    /// A percentile, 0 to 1, of one of the latencies.
-    Percentile(Measure, f64),
-}
 
 /// How much worse than the baseline a metric may be.
 #[derive(Clone, Debug, PartialEq)]
 pub struct BaselineRule {
     /// The rule's text, trimmed.
     pub text: String,
-    op: Option<String>,
-    metric: RuleMetric,
+    /// The throughput, or a percentile.
+    metric: Metric,
+    measure: Measure,
     /// The largest allowed ratio, or, if below 1, the smallest.
     limit: f64,
 }
 
 impl BaselineRule {
     fn operation_name(&self) -> &str {
-        self.op.as_deref().unwrap_or("all operations")
+        self.metric.operation().unwrap_or("all operations")
+    }
+
+    fn quantile(&self) -> Option<f64> {
+        if let Statistic::Percentile(p) = self.metric.statistic { Some(p) } else { None }
     }
 
     fn is_exceeded_by(&self, ratio: f64) -> bool {
-        if self.metric == RuleMetric::Rate { ratio < self.limit } else { ratio > self.limit }
+        if self.metric.is_higher_better() { ratio < self.limit } else { ratio > self.limit }
     }
 }
 
@@ -96,26 +92,28 @@ pub fn evaluate_baseline_rules(
 
 impl BaselineChange {
     fn evaluate(&self, rule: &BaselineRule, runs: Sides<&RunView>) -> (CheckStatus, String) {
-        let op = rule.op.as_deref();
-        let (statistic, measure) = match rule.metric {
-            RuleMetric::Rate => (Statistic::Throughput, Measure::Cluster),
-            RuleMetric::Percentile(measure, p) => (Statistic::Percentile(p), measure),
-        };
-        let metric = Metric::new(statistic, Scope::of_operation(op));
+        let (metric, measure) = (&rule.metric, rule.measure);
         let measured = Estimate {
             interval: self.interval.clone().ok(),
             ..Estimate::new(metric.clone(), Sides::new(self.value, self.value * self.ratio))
         };
         let Sides { baseline, candidate: run } = runs.map(|run| RunProfile::from_run(run, measure));
         let evidence = EvidenceBuilder::new([&baseline], [&run], measure)
-            .build(&[metric.into()], |_| Some(measured.clone()));
+            .build(&[metric.clone().into()], |_| Some(measured.clone()));
         let estimate = evidence.estimates.first().unwrap_or(&measured);
         let sections = RuleEvidence { limit: rule.limit, section_ratios: self.section_ratio_range };
         let verdict = judge_rule(estimate, &evidence.work, sections);
         let [low, high] = estimate.interval.unwrap_or(self.section_ratio_range);
-        let change =
-            format!("{} ({})", format_ratio_short(self.ratio), format_ratio_range(low, high));
+        let change = match high.is_finite() {
+            true => {
+                format!("{} ({})", format_ratio_short(self.ratio), format_ratio_range(low, high))
+            }
+            false => format!("at least {}", format_ratio_short(low)),
+        };
         let detail = match (verdict.outcome(), &self.interval) {
+            (outcome, Err(reason)) if self.is_rough && outcome != Outcome::Worse => {
+                return (CheckStatus::NotChecked, reason.clone());
+            }
             (Outcome::NotComparable(reason), _) => {
                 // The figures are within the limit, but the load generator's error might hide a change.
                 let is_only_unproven =
@@ -151,6 +149,8 @@ struct BaselineChange {
     interval: Result<[f64; 2], String>,
     /// The smallest and the largest ratio of a section of the run to one of the baseline.
     section_ratio_range: [f64; 2],
+    /// Whether the sections of a run have too few samples. The rule can then fail, but not pass.
+    is_rough: bool,
 }
 
 /// How a metric changed from the baseline, or why it can't be compared.
@@ -167,16 +167,15 @@ fn change_from_baseline(
     let first = MetricPerSection::new(rule, measure, baseline, "The baseline")?;
     let second = MetricPerSection::new(rule, measure, run, "The run")?;
 
-    let resolution = match rule.metric {
-        RuleMetric::Rate => 0.0,
-        RuleMetric::Percentile(..) => {
-            relative_bucket_width(first.min()).max(relative_bucket_width(second.min()))
-        }
+    let Sides { baseline: before, candidate: after } = Sides::new(first.range, second.range);
+    let resolution = match rule.quantile() {
+        None => 0.0,
+        Some(_) => relative_bucket_width(before.low).max(relative_bucket_width(after.low)),
     };
     let wider = |[low, high]: [f64; 2]| [low / (1.0 + resolution), high * (1.0 + resolution)];
-    let ratio_range_of_sections = wider([second.min() / first.max(), second.max() / first.min()]);
-    let value = first.values.iter().sum::<f64>() / first.values.len().max(1) as f64;
-    let displayed = displayed_ratio(rule, baseline, run);
+    let section_ratio_range = wider([after.low / before.high, after.high / before.low]);
+    let is_rough = first.is_rough || second.is_rough;
+    let displayed = displayed_ratio(rule, Sides::new(baseline.view, run.view));
     let (ratio, interval) = match (first.estimate, second.estimate) {
         (Ok(first), Ok(second)) => {
             let RatioWithInterval { ratio, interval } = second.ratio_to(&first, confidence_level);
@@ -187,23 +186,23 @@ fn change_from_baseline(
             (displayed, Ok([low.min(displayed), high.max(displayed)]))
         }
         (Err(reason), _) | (_, Err(reason)) => {
-            (displayed.ok_or_else(|| reason.clone())?, Err(reason))
+            let least = Some(section_ratio_range[0]).filter(|low| is_rough && *low > 0.0);
+            (displayed.or(least).ok_or_else(|| reason.clone())?, Err(reason))
         }
     };
-    Ok(BaselineChange { value, ratio, interval, section_ratio_range: ratio_range_of_sections })
+    Ok(BaselineChange { value: first.value, ratio, interval, section_ratio_range, is_rough })
 }
 
 /// The latency whose values per second stand for that of the rule, or why there is none.
 fn per_second_measure(rule: &BaselineRule, runs: Sides<&RunView>) -> Result<Measure, String> {
-    let RuleMetric::Percentile(measure, p) = rule.metric else { return Ok(Measure::Cluster) };
-    if measure != Measure::Service {
-        return Ok(measure);
-    }
+    let Some(p) = rule.quantile().filter(|_| rule.measure == Measure::Service) else {
+        return Ok(rule.measure);
+    };
     // For requests without a redirect, both measures are equal. So the percentile's rank moves at
     // most by the number of redirected requests.
     let max_share = MAX_REDIRECTED_SHARE * (1.0 - p);
     let has_too_many = |row: &StatsRow| row.redirected as f64 > max_share * row.issued as f64;
-    if runs.iter().any(|run| run.row(rule.op.as_deref()).is_some_and(has_too_many)) {
+    if runs.iter().any(|run| run.row(rule.metric.operation()).is_some_and(has_too_many)) {
         return Err(format!(
             "Too many requests of {} were redirected, and per-second latencies include \
              redirects, not only the last hop: write cluster instead of service.",
@@ -215,7 +214,11 @@ fn per_second_measure(rule: &BaselineRule, runs: Sides<&RunView>) -> Result<Meas
 
 /// A metric in the sections of a run.
 struct MetricPerSection {
-    values: Vec<f64>,
+    /// A typical one.
+    value: f64,
+    /// From the lowest to the highest section, or the bounds of a rough percentile.
+    range: Bounds,
+    is_rough: bool,
     /// The estimate for the whole run, or why it has no confidence interval.
     estimate: Result<SectionEstimate, String>,
 }
@@ -228,64 +231,54 @@ impl MetricPerSection {
         run: RunWithView<'_>,
         label: &str,
     ) -> Result<MetricPerSection, String> {
-        let op = rule.op.as_deref();
         let name = rule.operation_name();
-        if run.view.row(op).is_none_or(|row| row.successes() == 0) {
+        if run.view.row(rule.metric.operation()).is_none_or(|row| row.successes() == 0) {
             return Err(format!("{label} has no successful requests for {name}."));
         }
-        let percentile = match rule.metric {
-            RuleMetric::Rate => None,
-            RuleMetric::Percentile(_, p) => Some(p),
-        };
+        let percentile = rule.quantile();
         let seconds = PerSecondLatencies::from_run(run.file, measure);
-        let histograms = seconds.histograms_per_second(&Scope::of_operation(op));
+        let histograms = seconds.histograms_per_second(&rule.metric.scope);
         let found = RunEstimates::new(&histograms, percentile.as_slice());
         let problem =
             find_interval_problem(seconds.len(), found.as_ref()).map(|it| it.describe(label));
 
         let Some(values) = section_percentiles_or_rates(&histograms, percentile) else {
-            return Err(problem.unwrap_or_else(|| {
+            let reason = problem.unwrap_or_else(|| {
                 format!(
                     "{label} has too few successful requests for {name} above this percentile in a \
                      sixth of its time: choose a lower percentile, or measure longer."
                 )
-            }));
+            });
+            let Some(range) = percentile.and_then(|p| bounds_across_sections(&histograms, p))
+            else {
+                return Err(reason);
+            };
+            let estimate = Err(reason);
+            return Ok(MetricPerSection { value: range.low, range, is_rough: true, estimate });
         };
         let estimate = found.and_then(|found| match percentile {
             None => found.rate,
             Some(_) => found.percentiles.first().copied().flatten(),
         });
-        Ok(MetricPerSection { values, estimate: estimate.ok_or(problem.unwrap_or_default()) })
-    }
-
-    fn min(&self) -> f64 {
-        self.values.iter().copied().fold(f64::MAX, f64::min)
-    }
-
-    fn max(&self) -> f64 {
-        self.values.iter().copied().fold(f64::MIN, f64::max)
+        let (low, high) = values
+            .iter()
+            .fold((f64::MAX, 0.0), |(low, high), value| (value.min(low), value.max(high)));
+        Ok(MetricPerSection {
+            value: values.iter().sum::<f64>() / values.len().max(1) as f64,
+            range: Bounds { low, high },
+            is_rough: false,
+            estimate: estimate.ok_or(problem.unwrap_or_default()),
+        })
     }
 }
 
 /// The ratio that tables and comparisons show.
-fn displayed_ratio(
-    rule: &BaselineRule,
-    baseline: RunWithView<'_>,
-    run: RunWithView<'_>,
-) -> Option<f64> {
-    let value = |side: RunWithView<'_>| {
-        let row = side.view.row(rule.op.as_deref())?;
-        match rule.metric {
-            RuleMetric::Rate => Some(row.rate_per_s),
-            RuleMetric::Percentile(measure, p) => {
-                let percentile = Percentile::from_quantile(p)?;
-                StatColumn::Percentile(percentile).table_value(row, measure)
-            }
-        }
+fn displayed_ratio(rule: &BaselineRule, runs: Sides<&RunView>) -> Option<f64> {
+    let value = |run: &RunView| {
+        rule.metric.column()?.table_value(run.row(rule.metric.operation())?, rule.measure)
     };
-    let first = value(baseline)?;
-    let second = value(run)?;
-    (first > 0.0 && second > 0.0).then_some(second / first)
+    let Sides { baseline, candidate } = runs.map(value).transpose()?;
+    (baseline > 0.0 && candidate > 0.0).then_some(candidate / baseline)
 }
 
 const SIGNS: [char; 3] = ['+', '-', '−'];
@@ -303,20 +296,21 @@ pub fn parse_baseline_rule(text: &str, ops: &[&str]) -> Result<BaselineRule, Str
     let subject = subject.trim();
     let (op, metric) =
         parse_operation_and_metric(subject, ops).map_err(|(_, reason)| error(&reason))?;
-    let metric = to_rule_metric(metric).map_err(error)?;
-    let limit = parse_limit(subject, metric, change).map_err(|reason| error(&reason))?;
-    Ok(BaselineRule { text: text.into(), op, metric, limit })
+    let (statistic, measure) = to_statistic(metric).map_err(error)?;
+    let metric = Metric::new(statistic, Scope::of_operation(op.as_deref()));
+    let limit = parse_limit(subject, &metric, change).map_err(|reason| error(&reason))?;
+    Ok(BaselineRule { text: text.into(), metric, measure, limit })
 }
 
 /// The error says why no rule can apply to the metric, and what to write instead.
-fn to_rule_metric(metric: ThresholdMetric) -> Result<RuleMetric, &'static str> {
+fn to_statistic(metric: ThresholdMetric) -> Result<(Statistic, Measure), &'static str> {
     match metric {
-        ThresholdMetric::Rate => Ok(RuleMetric::Rate),
+        ThresholdMetric::Rate => Ok((Statistic::Throughput, Measure::Cluster)),
         ThresholdMetric::Latency(Measure::Wait, _) => {
             Err("wait times are not recorded per second: choose cluster or response")
         }
         ThresholdMetric::Latency(measure, LatencyStatistic::Percentile(p)) => {
-            Ok(RuleMetric::Percentile(measure, p))
+            Ok((Statistic::Percentile(p), measure))
         }
         ThresholdMetric::Latency(..) => {
             Err("a mean and a maximum have no confidence interval: choose a percentile")
@@ -334,13 +328,13 @@ fn to_rule_metric(metric: ThresholdMetric) -> Result<RuleMetric, &'static str> {
 }
 
 /// Converts a `change` such as `+5 %` to a ratio. `subject` is the text before it.
-fn parse_limit(subject: &str, metric: RuleMetric, change: &str) -> Result<f64, String> {
+fn parse_limit(subject: &str, metric: &Metric, change: &str) -> Result<f64, String> {
     let falls = !change.starts_with('+');
     let number = change.trim_start_matches(SIGNS).trim();
-    if metric == RuleMetric::Rate && !falls {
+    if metric.is_higher_better() && !falls {
         return Err(format!("more is better: write “{subject} -{number}”"));
     }
-    if metric != RuleMetric::Rate && falls {
+    if !metric.is_higher_better() && falls {
         return Err(format!("less is better: write “{subject} +{number}”"));
     }
     let percent = number.strip_suffix('%').and_then(|digits| parse_decimal(digits.trim()));
@@ -360,8 +354,8 @@ mod tests {
     #[test]
     fn parses_rules_and_rejects_invalid_ones_with_advice() {
         let rule = parse_baseline_rule(" get.service.p95 +5 % ", &OPS).unwrap();
-        assert_eq!((rule.text.as_str(), rule.op.as_deref()), ("get.service.p95 +5 %", Some("get")));
-        assert_eq!(rule.metric, RuleMetric::Percentile(Measure::Service, 0.95));
+        assert_eq!((rule.text.as_str(), rule.measure), ("get.service.p95 +5 %", Measure::Service));
+        assert_eq!((rule.metric.operation(), rule.quantile()), (Some("get"), Some(0.95)));
         assert!((rule.limit - 1.05).abs() < 1e-9);
         assert!((parse_baseline_rule("rate −10%", &OPS).unwrap().limit - 0.9).abs() < 1e-9);
         for (text, expected) in [
@@ -384,7 +378,7 @@ mod tests {
     fn a_rule_can_name_an_operation_with_a_hyphen() {
         for (text, limit) in [("get-user.p95 +5%", 1.05), ("get-user.rate -50%", 0.5)] {
             let rule = parse_baseline_rule(text, &["get-user"]).unwrap();
-            assert_eq!((rule.op.as_deref(), rule.limit), (Some("get-user"), limit));
+            assert_eq!((rule.metric.operation(), rule.limit), (Some("get-user"), limit));
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use fwit_analysis::judgement::Subject;
 use fwit_analysis::judgement::single_run::saturated_leader_rate;
-use fwit_analysis::run::view::{OperationKind, Percentile, RunView};
+use fwit_analysis::run::view::RunView;
 use fwit_quantities::sides::Sides;
 
 use super::{BASELINE, CANDIDATE, ONLY_ROW, RankedFindings};
@@ -10,7 +10,8 @@ use crate::comparison::caveats::has_unplanned_fault;
 use crate::comparison::finding::Finding;
 use crate::comparison::input::HeadlineInput;
 use crate::run::routing::{NodeHandOvers, differ_in_routing};
-use crate::run::stickiness::{GroupFigures, SlownessCause, dividing_kind, nothing_redirects};
+use crate::run::slowness_cause::SlownessCause;
+use crate::run::stickiness::{GroupFigures, dividing_kind, nothing_redirects};
 
 /// It is about the load of the verdict. Differences within the noise have no cause.
 pub(super) fn find_cause_of_change<'a>(
@@ -26,31 +27,41 @@ pub(super) fn find_cause_of_change<'a>(
     if !has_change || !is_about_routing || !input.is_unfiltered() {
         return None;
     }
-    let forwarded = |run: &RunView| NodeHandOvers::find(run).forwarded;
-    if runs.iter().any(|run| {
-        forwarded(run).contains(&OperationKind::Read) && has_fastest_reads_at_leader(run)
-    }) {
-        return Some(Finding::Forwarding);
+    if let Some(difference) = find_other_requests(input, ranked, &runs) {
+        return Some(difference);
+    }
+    let causes = Vec::from_iter(runs.iter().filter_map(|run| {
+        Some((*run, SlownessCause::find(run).filter(|cause| !cause.only_names_leader(run))?))
+    }));
+    let forwarding = causes.iter().find(|(_, cause)| matches!(cause, SlownessCause::Forwarding(_)));
+    if let Some((run, cause)) = forwarding {
+        return Some(Finding::SlowClients(run, *cause));
     }
     // Clients don't see the requests that followers pass on, so the leader's load is unknown then.
-    let visible = Vec::from_iter(runs.iter().copied().filter(|run| forwarded(run).is_empty()));
+    let visible = Vec::from_iter(runs.iter().copied().filter(|run| NodeHandOvers::find(run).forwarded.is_empty()));
     let mut pairs = visible.iter().enumerate().flat_map(|(index, first)| {
         visible[index + 1..].iter().map(move |second| Sides::new(*first, *second))
     });
     if let Some(rate_per_s) = pairs.find_map(saturated_leader_rate) {
         return Some(Finding::SaturatedLeader { rate_per_s, is_routing_compared: true });
     }
-    runs.into_iter().find_map(|run| {
-        let cause = SlownessCause::find(run).filter(|cause| !cause.only_names_leader(run))?;
-        Some(Finding::SlowClients(run, cause))
-    })
+    causes.first().map(|(run, cause)| Finding::SlowClients(run, *cause))
 }
 
-fn has_fastest_reads_at_leader(run: &RunView) -> bool {
-    let medians = run.file.nodes.iter().zip(&run.reads_by_node).filter_map(|(node, reads)| {
-        Some((reads.percentile_us_if_enough_samples(Percentile::P50)?, node.leads == Some(true)))
-    });
-    medians.clone().count() > 1 && medians.min().is_some_and(|(_, leads)| leads)
+/// Then the routing is not all that has changed, and gets no credit.
+fn find_other_requests<'a>(
+    input: HeadlineInput,
+    ranked: &RankedFindings,
+    runs: &[&RunView],
+) -> Option<Finding<'a>> {
+    let is_sent = |op: &str| runs.iter().any(|run| run.file.plan.sends(op));
+    let mut replaced = runs.iter().flat_map(|run| run.file.plan.replaced_reads());
+    if let Some((planned, sent)) = replaced.find(|(planned, sent)| is_sent(planned) && is_sent(sent))
+    {
+        return Some(Finding::ReplacedRead(planned.into(), sent.into()));
+    }
+    let judgement = &input.table.cells[ranked.row].get(ranked.group)?.judgement;
+    judgement.work.mix_differs.then_some(Finding::OtherMix)
 }
 
 /// The groups of clients on one of two sides with their cause, or that stickiness had no effect.

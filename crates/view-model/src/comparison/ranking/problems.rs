@@ -39,17 +39,18 @@ fn find_empty_run<'a>(HeadlineInput { table, runs, .. }: HeadlineInput) -> Optio
     Some(Finding::EmptyRun { run })
 }
 
-/// The longest of single runs, unless the baseline had one too.
+/// The longest of single runs, unless each had one.
 fn find_outage<'a>(HeadlineInput { table, whole_runs, .. }: HeadlineInput) -> Option<Finding<'a>> {
     let is_subject = Subject::of(whole_runs) == Subject::Outage;
-    if is_subject || !table.grouping.is_by_single_run || !whole_runs.first()?.outages.is_empty() {
+    let affected = whole_runs.iter().filter(|run| !run.outages.is_empty()).count();
+    if is_subject || !table.grouping.is_by_single_run || affected == whole_runs.len() {
         return None;
     }
     let runs = whole_runs.iter().enumerate();
     let outages =
         runs.flat_map(|(run, view)| view.outages.iter().map(move |outage| (run, *outage)));
     let (run, outage) = outages.max_by_key(|(_, outage)| outage.duration())?;
-    Some(Finding::Outage { run, outage })
+    Some(Finding::Outage { run, outage, is_only: affected == 1 })
 }
 
 /// The baseline's failures never hide those of the other runs, unless its data was wrong.

@@ -328,7 +328,7 @@ fn a_run_with_an_outage_is_not_ranked_first() {
         RunFile { name: "broken".into(), ..broken },
     ];
     let document = compare(&files, &RunSelection::default());
-    assert_eq!(headline(&document), "“broken” had an outage of at least 4 s.");
+    assert_eq!(headline(&document), "Only “broken” had an outage of at least 4 s.");
     assert!(
         reason(&document).starts_with("None is best in everything: run same, not sticky leads"),
         "{}",

@@ -95,11 +95,11 @@ fn outage_tile(outage: &Outage) -> MetricTile {
 fn change_cell(fault: &FaultPhases, figure: PhaseFigure) -> TableCell {
     match lasting_change(fault, figure) {
         None => TableCell::with_tone("–", ColorTone::Faint),
-        Some(PhaseChange { ratio, is_clear: false }) => TableCell {
+        Some(PhaseChange { ratio, is_clear: false, .. }) => TableCell {
             tooltip: Some("This may be noise.".into()),
             ..TableCell::with_tone(format_ratio_short(ratio), ColorTone::Faint)
         },
-        Some(PhaseChange { ratio, is_clear: true }) => {
+        Some(PhaseChange { ratio, is_clear: true, .. }) => {
             let (text, tone) = describe_change(ratio, figure);
             TableCell::with_tone(text, tone)
         }
@@ -302,7 +302,7 @@ mod tests {
     fn an_outage_of_whole_seconds_has_no_decimals() {
         let scope = fwit_analysis::run::view::OutageScope::All;
         let outage =
-            Outage { from_s: 4.0, until_s: 6.0, scope, is_exact: false, is_ongoing: false };
+            Outage { from_s: 4.0, until_s: 6.0, scope, is_exact: false, is_ongoing: false, uncertainty_s: None };
         assert_eq!(
             outage_tile(&outage).label_and_value(),
             ("Outage in whole seconds".into(), "≥2 s".into())

@@ -76,7 +76,7 @@ fn change_cell(results: &StageResults, index: usize) -> Option<TableCell> {
     let recovery = describe_recovery(results).filter(|_| recovers);
     let is_last = index + 1 == series.phases.len();
     let has_stayed = series.slowdown.is_some_and(|it| it.recovery == LatencyRecovery::Never);
-    let PhaseChange { ratio, is_clear } = results.change_in(&series.phases, index)?;
+    let PhaseChange { ratio, is_clear, is_rough } = results.change_in(&series.phases, index)?;
     let (change, tone) = describe_change(ratio, results.latency(Percentile::P50));
     let change = match series.flow.as_ref().filter(|_| results.series.len() > 1) {
         Some(flow) => format!("{flow} {change}"),
@@ -92,6 +92,7 @@ fn change_cell(results: &StageResults, index: usize) -> Option<TableCell> {
         _ if Some(index) == results.baseline => TableCell::default(),
         true if is_last && has_stayed => TableCell::with_tone(format!("still {change}"), tone),
         true => TableCell::with_tone(change, tone),
+        false if is_rough => TableCell::with_tone("too few requests", ColorTone::Faint),
         false => TableCell::with_tone("no clear change", ColorTone::Faint),
     })
 }
