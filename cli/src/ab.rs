@@ -352,13 +352,14 @@ fn print_summary_line(text: &str, use_stderr: bool) -> Result<()> {
 
 /// The machine-readable result. docs/reference/ab.md describes it.
 fn result_json(view: &ExperimentView, file: Option<&Path>) -> serde_json::Value {
-    let warnings = view.comparisons.iter().flat_map(|c| &c.warnings).chain(&view.notes);
+    let of_variants = view.judged.variants.iter().flat_map(|variant| variant.caveats.lines());
+    let warnings = of_variants.chain(view.notes.iter().cloned());
     serde_json::json!({
         "verdict": OverallVerdict::of_experiment(view),
         "answer": experiment_headline(view).text,
         "warnings": Vec::from_iter(warnings),
         "pairs": view.pairs_used,
-        "metrics": Vec::from_iter(view.comparisons.iter().flat_map(|c| &c.primaries)),
+        "metrics": view.comparisons.primary_metrics(),
         "file": file.map(|path| path.display().to_string()),
     })
 }

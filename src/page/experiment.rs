@@ -271,10 +271,10 @@ impl PairsOffer {
     /// An inconclusive result always gets an offer, so that the page can say why it has no pairs to
     /// add.
     fn find(view: &ExperimentView) -> Option<PairsOffer> {
-        let primaries = || view.comparisons.iter().flat_map(|comparison| &comparison.primaries);
+        let primaries = || view.judged.primaries().map(|metric| &metric.tests);
         let is_inconclusive =
             primaries().any(|metric| metric.verdict == ReportedVerdict::Inconclusive);
-        let needed = primaries().filter_map(|metric| metric.more_pairs);
+        let needed = primaries().filter_map(|metric| Some(metric.more_pairs?.expected));
         let suggested = needed.filter(|pairs| *pairs <= MAX_SUGGESTED_PAIRS).max();
         let missing_pairs = view.pairs.saturating_sub(view.pairs_used);
         let was_interrupted = view.ended.is_some() && missing_pairs > 0 && !view.periods.is_empty();

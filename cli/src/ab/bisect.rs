@@ -319,11 +319,11 @@ impl Bisection<'_> {
 
 /// Mean and standard deviation of the log ratio of the metric with this id.
 fn log_ratio_summary(view: &ExperimentView, id: &str) -> Option<LogRatioSummary> {
-    let comparison = view.comparisons.first()?;
+    let comparison = view.judged.variants.first()?;
     // A single operation is a primary metric only where it has changed.
-    let mut metrics = comparison.primaries.iter().chain(&comparison.exploratory);
+    let mut metrics = comparison.primaries.iter().chain(&comparison.exploratory).map(|it| &it.tests);
     let metric = metrics.find(|m| m.id == id && m.difference.is_none())?;
-    Some(LogRatioSummary { mean: metric.ratio.ln(), sd: metric.sd, pairs: metric.pairs })
+    Some(LogRatioSummary { mean: metric.adjusted_ratio.ln(), sd: metric.sd, pairs: metric.pairs })
 }
 
 /// Continues a sentence whose subject is the commit.
@@ -445,10 +445,14 @@ struct Slowdown {
 
 impl Slowdown {
     fn find_largest(view: &ExperimentView) -> Option<Slowdown> {
-        let m = view.comparisons.first()?.largest_slowdown(view.is_benchmark)?;
-        let id = m.id.clone();
-        let name = m.name.clone();
-        Some(Slowdown { id, name, unit: m.unit, ratio: m.ratio, ci95: m.ci95 })
+        let metric = view.judged.variants.first()?.largest_slowdown(view.is_benchmark)?;
+        Some(Slowdown {
+            id: metric.tests.id.clone(),
+            name: metric.metric().name.clone(),
+            unit: metric.tests.unit,
+            ratio: metric.judged.estimate.ratio,
+            ci95: metric.interval_of_ratio(),
+        })
     }
 
     /// Whether the whole confidence interval of a commit's effect is clearly smaller than this
@@ -579,7 +583,7 @@ fn is_start_error_of(error: &anyhow::Error, commit: &str) -> bool {
 }
 
 fn fails_only_with_candidate(view: &ExperimentView) -> bool {
-    view.comparisons.iter().any(|comparison| {
+    view.judged.variants.iter().any(|comparison| {
         let Sides { baseline, candidate } = comparison.excluded;
         baseline.excluded == 0 && candidate.excluded > 0
     })

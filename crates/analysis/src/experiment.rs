@@ -15,6 +15,7 @@ mod checks;
 mod client_groups;
 mod combine;
 mod compare;
+mod comparisons_json;
 mod evidence;
 pub mod format;
 pub mod judged;
@@ -28,6 +29,7 @@ mod read;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;
 mod sequence;
+mod test_results;
 mod validate;
 pub mod view;
 

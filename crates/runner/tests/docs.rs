@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 
 use fwit_analysis::experiment::format::BenchmarkResults;
 use fwit_analysis::experiment::format::PeriodRecord;
-use fwit_analysis::experiment::view::VariantComparison;
+use fwit_analysis::experiment::view::ComparisonsJson;
 use fwit_analysis::run::view::BrowserResult;
 use fwit_analysis::{experiment, run};
 use fwit_plan::plan::serialization as plan;
@@ -112,8 +112,9 @@ fn reserialize_example(example_type: &str, body: &str) -> Value {
             serde_json::to_value(read).unwrap()
         }
         "json comparison" => {
-            let read: VariantComparison = serde_json::from_str(body).unwrap_or_else(|e| failed(&e));
-            serde_json::to_value(read).unwrap()
+            let read: ComparisonsJson =
+                serde_json::from_str(&format!("[{body}]")).unwrap_or_else(|e| failed(&e));
+            serde_json::to_value(read).unwrap()[0].take()
         }
         "json benchmark" => {
             let read: BenchmarkResults = serde_json::from_str(body).unwrap_or_else(|e| failed(&e));

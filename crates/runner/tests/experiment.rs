@@ -133,13 +133,13 @@ fn an_experiment_runs_its_pairs_in_order_and_the_difference_is_found() {
 
     // Redirects take a millisecond each, so writes take 2 ms instead of 1 without stickiness.
     let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
-    let primaries = &view.comparisons[0].primaries;
-    let write = primaries.iter().find(|m| m.name == "write p99").unwrap();
-    assert_eq!((write.verdict, write.pairs, write.improves), (ReportedVerdict::Different, 8, true));
-    let headline = &view.comparisons[0].headline;
+    let primaries = &view.judged.variants[0].primaries;
+    let write = primaries.iter().find(|m| m.metric().name == "write p99").unwrap();
+    assert_eq!((write.tests.verdict, write.tests.pairs, write.judged.estimate.looks_better()), (ReportedVerdict::Different, 8, true));
+    let headline = stored_headline(&view);
     assert_eq!(headline, "Sticky: writes are 2.0× faster for 7 of 12 clients.");
-    let read = primaries.iter().find(|m| m.name == "read p50").unwrap();
-    assert_eq!(read.verdict, ReportedVerdict::NoRelevantDifference);
+    let read = primaries.iter().find(|m| m.metric().name == "read p50").unwrap();
+    assert_eq!(read.tests.verdict, ReportedVerdict::NoRelevantDifference);
 
     // A saved experiment is the same after reading it again, and its file is identical the second
     // time.
@@ -195,16 +195,16 @@ fn busy_machine_periods_count_and_verdict_warns() {
     assert!(outcome.periods.iter().all(|p| p.invalid.is_none()));
     let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
     assert_eq!(view.pairs_used, 8);
-    let warning = &view.comparisons[0].warnings[0];
+    let warning = &view.judged.variants[0].caveats.lines()[0];
     assert!(warning.contains("The load generator was busy: times are up to 60"), "{warning}");
     // Reads take 5 ms with both variants, but the delay could hide a difference.
-    let read = view.comparisons[0].primaries.iter().find(|m| m.name == "read p99").unwrap();
-    assert_eq!(read.verdict, ReportedVerdict::Inconclusive, "{read:?}");
+    let read = view.judged.variants[0].primaries.iter().find(|m| m.metric().name == "read p99").unwrap();
+    assert_eq!(read.tests.verdict, ReportedVerdict::Inconclusive, "{read:?}");
     assert!(
-        read.text.contains("can't tell, because the difference is within the browser's delay"),
+        read.tests.text.contains("can't tell, because the difference is within the browser's delay"),
         "{read:?}"
     );
-    let check = view.checks.iter().find(|check| check.detail == read.text).unwrap();
+    let check = view.checks.iter().find(|check| check.detail == read.tests.text).unwrap();
     assert_eq!(check.status, fwit_analysis::checks::CheckStatus::Inconclusive);
 }
 
@@ -230,8 +230,8 @@ fn periods_with_only_refusals_are_worse_by_their_errors_and_have_no_latency() {
             && check.status == fwit_analysis::checks::CheckStatus::Failed
     };
     assert!(view.checks.iter().any(is_failed), "{:#?}", view.checks);
-    let mut metrics = view.comparisons[0].primaries.iter();
-    assert!(!metrics.any(|it| it.id == "read.p50" && it.verdict.is_difference()));
+    let mut metrics = view.judged.variants[0].primaries.iter();
+    assert!(!metrics.any(|it| it.tests.id == "read.p50" && it.tests.verdict.is_difference()));
 }
 
 /// An extension continues the experiment, with a new random order and later times.
@@ -257,11 +257,11 @@ fn experiment_can_be_extended_and_resumed() {
     assert!(outcome.periods[16..].iter().all(|p| p.pair >= 8 && p.attempt == 1));
     let view = analyze_experiment(&file_with_outcome(longer, &outcome)).unwrap();
     assert_eq!(view.pairs_used, 11);
-    let m = &view.comparisons[0].primaries[4];
-    assert!(!m.p_valid && m.e.unwrap() > 100.0 && m.verdict.is_difference(), "{m:?}");
+    let m = &view.judged.variants[0].primaries[4];
+    assert!(!m.tests.are_p_values_valid && m.tests.e.unwrap() > 100.0 && m.tests.verdict.is_difference(), "{m:?}");
     assert!(view.notes.iter().any(|n| n.starts_with("Results were seen before the end")));
     // This verdict was already reported during the experiment.
-    assert!(claims.borrow().iter().any(|c| c.metric == m.name && c.verdict.is_difference()));
+    assert!(claims.borrow().iter().any(|c| c.metric == m.metric().name && c.verdict.is_difference()));
 
     // The experiment is interrupted in its fourth pair. Only that pair is run again.
     let mut cut = first;
@@ -282,8 +282,8 @@ fn stops_early_when_metric_is_decided() {
     let pairs = outcome.periods.len() / 2;
     assert!((8..20).contains(&pairs) && outcome.ended == RunEndReason::Completed, "{pairs}");
     let view = analyze_experiment(&file_with_outcome(file, &outcome)).unwrap();
-    let write = &view.comparisons[0].primaries[4];
-    assert!(write.verdict.is_difference() && !write.p_valid, "{write:?}");
+    let write = &view.judged.variants[0].primaries[4];
+    assert!(write.tests.verdict.is_difference() && !write.tests.are_p_values_valid, "{write:?}");
 }
 
 #[test]
@@ -299,7 +299,7 @@ fn stop_keeps_the_pairs_that_are_finished() {
     assert_eq!((outcome.ended, outcome.periods.len()), (RunEndReason::Stopped, 5));
     let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
     assert_eq!(view.pairs_used, 2);
-    assert!(view.comparisons[0].headline.contains("Not enough pairs for a verdict: 2 of 6"));
+    assert!(stored_headline(&view).contains("Not enough pairs for a verdict: 2 of 6"));
     assert_eq!(view.periods[4].excluded.as_deref(), Some("its pair was not finished"));
 }
 
@@ -327,4 +327,9 @@ fn unreachable_cluster_fails_immediately() {
     let error =
         dead.clock.block_on(run_experiment(&single_node, env, &|_| {})).unwrap().unwrap_err();
     assert!(error.to_string().contains("None of the plan's nodes responds"));
+}
+
+/// The sentence that the file stores.
+pub fn stored_headline(view: &fwit_analysis::experiment::view::ExperimentView) -> String {
+    serde_json::to_value(&view.comparisons).unwrap()[0]["headline"].as_str().unwrap().into()
 }

@@ -11,6 +11,8 @@ use fwit_plan::plan::serialization;
 use fwit_plan::protocol;
 use serde_json::Value;
 
+use crate::experiment::stored_headline;
+
 macro_rules! fixture {
     ($name:literal) => {
         include_bytes!(concat!("../../../tests/fixtures/formats/", $name)).as_slice()
@@ -119,7 +121,7 @@ fn files_of_the_last_release_open_with_their_checks() {
     ] {
         let (file, view) = experiment::read_and_analyze_experiment(bytes).unwrap();
         assert_eq!((file.version, view.pairs_used), (7, file.design.pairs));
-        assert!(view.comparisons[0].primaries.iter().all(|metric| !metric.id.is_empty()));
+        assert!(view.judged.primaries().all(|metric| !metric.tests.id.is_empty()));
     }
     for link in as_utf8(fixture!("release-2026-12/links.txt")).lines() {
         // Chat and mail programs may wrap a link and append punctuation.
@@ -170,7 +172,7 @@ fn each_version_of_a_plan_or_protocol_is_read_as_the_current_one() {
 #[test]
 fn an_older_benchmark_keeps_its_differences() {
     let (_, view) = experiment::read_and_analyze_experiment(fixture!("experiment-4.json")).unwrap();
-    assert!(view.comparisons[0].primaries.iter().any(|m| m.difference.is_some()));
+    assert!(view.judged.primaries().any(|m| m.tests.difference.is_some()));
 }
 
 #[test]
@@ -220,14 +222,14 @@ fn a_saved_experiment_keeps_its_verdict_and_explains_it_after_added_pairs() {
     ))
     .unwrap();
     assert!(
-        view.comparisons[0].headline.ends_with("throughput 52 % lower."),
+        stored_headline(&view).ends_with("throughput 52 % lower."),
         "{}",
-        view.comparisons[0].headline
+        stored_headline(&view)
     );
     file.extended.push(Default::default());
     let view = experiment::analyze_experiment(&file).unwrap();
     assert!(view.notes.concat().contains("need more pairs"), "{:?}", view.notes);
-    assert!(!view.comparisons[0].headline.starts_with("No "), "{}", view.comparisons[0].headline);
+    assert!(!stored_headline(&view).starts_with("No "), "{}", stored_headline(&view));
 }
 
 /// They are written anew from the periods whenever an experiment is opened.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use fwit_analysis::experiment::Experiment;
 use fwit_analysis::experiment::judged::ReportedMetric;
 use fwit_analysis::experiment::view::{
-    ExperimentProgress, ExperimentView, MetricComparison, PeriodView, ReportedVerdict,
+    ExperimentProgress, ExperimentView, MorePairs, PeriodView, ReportedVerdict,
 };
 use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::comparison::Comparison;
@@ -41,7 +41,7 @@ pub fn change_cells(reported: &ReportedMetric) -> [TableCell; 2] {
     } else if !judged.verdict.is_comparable() {
         change.text = format_ratio_short(judged.estimate.ratio);
         interval.text =
-            tests.ci95.map_or("–".into(), |[low, high]| format_ratio_range(low, high));
+            reported.interval_of_ratio().map_or("–".into(), |[low, high]| format_ratio_range(low, high));
     }
     [change, interval]
 }
@@ -81,16 +81,16 @@ pub(crate) fn format_e_value(e: Option<f64>) -> String {
 
 /// The number of further pairs that one metric needs: `read p50: about 12 more pairs would show a
 /// difference of 7.6 % (30 if the spread is as large as it may be)`.
-pub(crate) fn more_pairs_hint(m: &MetricComparison) -> Option<String> {
-    let more = m.more_pairs?;
-    let effect = m.planned_effect?;
-    let effect = fwit_analysis::experiment::displayed_effect(effect, m.ratio);
-    let upper_bound = m.more_pairs_at_most.filter(|upper_bound| *upper_bound > more);
+pub(crate) fn more_pairs_hint(reported: &ReportedMetric) -> Option<String> {
+    let MorePairs { expected: more, at_most, effect } = reported.tests.more_pairs?;
+    let effect =
+        fwit_analysis::experiment::displayed_effect(effect?, reported.judged.estimate.ratio);
+    let upper_bound = Some(at_most).filter(|upper_bound| *upper_bound > more);
     let upper_bound = upper_bound
         .map_or_else(String::new, |n| format!(" ({n} if the spread is as large as it may be)"));
     Some(format!(
         "{}: about {} would show a difference of {} %{upper_bound}",
-        m.name,
+        reported.metric().name,
         fwit_analysis::experiment::more_pairs_label(more),
         format_three_significant_digits(effect * 100.0)
     ))
@@ -101,10 +101,10 @@ pub(crate) fn format_p_value(p: f64) -> String {
 }
 
 /// Includes the direction of a difference.
-pub(crate) fn verdict_label(m: &MetricComparison) -> String {
-    match (m.verdict, m.improves) {
-        _ if m.masked_by_delay => CANT_TELL.into(),
-        _ if m.not_comparable => NOT_COMPARABLE.into(),
+pub(crate) fn verdict_label(ReportedMetric { judged, tests, .. }: &ReportedMetric) -> String {
+    match (tests.verdict, judged.estimate.looks_better()) {
+        _ if judged.verdict.masked_by().is_some() => CANT_TELL.into(),
+        _ if !judged.verdict.is_comparable() => NOT_COMPARABLE.into(),
         (ReportedVerdict::Different, true) => "better".into(),
         (ReportedVerdict::Different, false) => "worse".into(),
         (ReportedVerdict::DifferentMarginOpen, true) => "better, by an uncertain amount".into(),
@@ -287,7 +287,7 @@ mod tests {
             period_s: 30.0,
             settle_s: 5.0,
             metrics: Vec::new(),
-            comparisons: Vec::new(),
+            comparisons: Default::default(),
             judged: Default::default(),
             periods: vec![period(0, 0, Some(10.0)), period(0, 1, Some(9.0)), period(1, 0, None)],
             drift: vec![],
@@ -327,22 +327,17 @@ mod tests {
             [0.9, 1.1].map(|it| sample_median(Scope::Kind(OperationKind::Read), it));
         let described = |metric: &ReportedMetric| {
             let [change, _] = change_cells(metric);
-            (verdict_label(&metric.tests), change.tone)
+            (verdict_label(metric), change.tone)
         };
         assert_eq!(described(&better), ("better".into(), crate::tone::ColorTone::Good));
         assert_eq!(described(&worse), ("worse".into(), crate::tone::ColorTone::Bad));
-        let m = better.tests;
         assert_eq!(
             (format_e_value(None).as_str(), format_e_value(Some(21.0)).as_str()),
             ("–", "21.0")
         );
-        assert_eq!(more_pairs_hint(&m), None);
-        let planned = MetricComparison {
-            more_pairs: Some(4),
-            more_pairs_at_most: Some(9),
-            planned_effect: Some(0.076),
-            ..m
-        };
+        assert_eq!(more_pairs_hint(&better), None);
+        let mut planned = better;
+        planned.tests.more_pairs = Some(MorePairs { expected: 4, at_most: 9, effect: Some(0.076) });
         let message = more_pairs_hint(&planned).unwrap();
         assert!(
             message.starts_with("read p50: about 4 more pairs would show a difference of 7.60 %"),

@@ -13,12 +13,12 @@ use super::benchmark::fill_benchmark_view;
 use super::caveats::exclusion_reason;
 use super::compare::{Analysis, VariantComparisons, compare_variants};
 use super::format::{ExperimentFile, PeriodRecord};
-use super::judged::JudgedExperiment;
+use super::judged::{JudgedExperiment, ReportedMetric};
 use super::merge::merge_periods;
 use super::metrics::{LatencyDistribution, OperationGroup, primary_metrics, unit_of};
 use super::model::min_pairs_for_significance;
 use super::view::{
-    DriftView, ExperimentView, MetricComparison, PercentileCurveView, PeriodView, ReportedVerdict,
+    DriftView, ExperimentView, PercentileCurveView, PeriodView, ReportedVerdict,
     VariantView,
 };
 use crate::checks::{Check, CheckKind, CheckStatus};
@@ -41,7 +41,7 @@ pub(super) fn analyze_among_others(
     let compared = compare_variants(file, Analysis::Final { p_among_experiments })?;
     let mut caveats = super::caveats::list_caveats(file, &compared);
     let notes = caveats.lines();
-    caveats.extend(compared.caveats.clone());
+    compared.judged.iter().for_each(|variant| caveats.extend(variant.caveats.clone()));
     let mut variants = Vec::new();
     let mut curves = Vec::new();
     for index in 0..file.variants.len() {
@@ -79,7 +79,7 @@ pub(super) fn analyze_among_others(
             .cleanup
             .as_ref()
             .and_then(|cleanup| crate::checks::describe_unchecked_cleanup(cleanup, &file.base)),
-        comparisons: compared.comparisons,
+        comparisons: compared.json,
         judged: JudgedExperiment {
             period_metrics: metrics.into(),
             variants: compared.judged,
@@ -278,7 +278,7 @@ impl ExperimentOutcome {
 impl OverallVerdict {
     /// It follows from the verdicts of the metrics, and from the checks that are not waived.
     pub fn of_experiment(view: &ExperimentView) -> OverallVerdict {
-        let metrics = || view.comparisons.iter().flat_map(|comparison| &comparison.primaries);
+        let metrics = || view.judged.primaries();
         let counted = || view.checks.iter().filter(|check| check.waiver.is_none());
         let has_failed = |check: &&Check| check.status == CheckStatus::Failed;
         let fails_only_with_b = |check: &Check| {
@@ -289,10 +289,11 @@ impl OverallVerdict {
             matches!(check.kind, CheckKind::Fault | CheckKind::BenchmarkNumbers)
                 && check.is_failed_or_unchecked()
         };
-        let is_better = metrics().any(|metric| metric.is_relevant_difference() && metric.improves);
-        let is_worse = metrics().any(|metric| metric.is_relevant_difference() && !metric.improves)
+        let changes = || metrics().filter(|metric| metric.tests.is_relevant_difference());
+        let is_better = changes().any(|metric| metric.judged.estimate.looks_better());
+        let is_worse = changes().any(|metric| !metric.judged.estimate.looks_better())
             || counted().filter(has_failed).any(fails_only_with_b);
-        let is_open = |metric: &MetricComparison| metric.verdict == ReportedVerdict::Inconclusive;
+        let is_open = |metric: &ReportedMetric| metric.tests.verdict == ReportedVerdict::Inconclusive;
         OverallVerdict::from(OverallFindings {
             has_gain: is_better,
             has_cost: is_worse,
@@ -325,7 +326,7 @@ mod tests {
         }
         let view = analyze_experiment(&file).unwrap();
         assert!(has_clock_note(&view), "{:?}", view.notes);
-        assert!(view.comparisons[0].primaries.iter().any(|m| m.name.ends_with("p50")));
+        assert!(view.judged.primaries().any(|m| m.metric().name.ends_with("p50")));
     }
 
     #[test]

@@ -13,11 +13,12 @@ use super::format::{
     BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults, ExperimentFile,
     PeriodCounts,
 };
-use super::judged::{JudgedVariant, ReportedMetric};
+use super::judged::JudgedVariant;
 use super::metrics::VariantNames;
 use super::outlier_detection::OutlierLimit;
 use super::paired::{PairTests, PairedValues};
-use super::view::{ExperimentView, MetricUnit, PeriodView, VariantComparison};
+use super::view::{ExperimentView, MetricUnit, PeriodView};
+use super::comparisons_json::{ComparisonsJson, JsonExtras};
 use crate::checks::CheckStatus::{Failed, NotChecked, Passed};
 use crate::checks::{Check, CheckKind, check_with_default_name};
 use crate::judgement::caveat::{Cause, Caveats};
@@ -128,23 +129,19 @@ fn compare_benchmark_variants(
         None => describe_comparison(file, pairs.len(), &judgement, names),
     };
     view.judged.benchmark_failure = failure;
-    view.comparisons = vec![VariantComparison {
-        client_groups: None,
-        a: names.baseline.into(),
-        b: names.candidate.into(),
-        variant: 1,
-        headline,
-        warnings: caveats.lines(),
-        orders: tests.permutations.order_counts(),
+    view.caveats.extend(caveats.clone());
+    let orders = tests.permutations.order_counts();
+    let judged = JudgedVariant {
+        primaries,
+        shown: judgement,
+        orders,
         excluded,
-        primaries: ReportedMetric::to_file(&primaries),
-        exploratory: Vec::new(),
-        control: Vec::new(),
-        shift: Vec::new(),
-    }];
-    view.judged.variants =
-        vec![JudgedVariant { primaries, shown: judgement, ..Default::default() }];
-    view.caveats.extend(caveats);
+        caveats,
+        ..JudgedVariant::default()
+    };
+    view.comparisons = ComparisonsJson::default();
+    view.comparisons.push(names, &judged, JsonExtras { headline, ..JsonExtras::default() });
+    view.judged.variants = vec![judged];
     Ok(checks)
 }
 

@@ -78,13 +78,14 @@ fn describe_lack_of_pairs(file: &ExperimentFile, compared: &VariantComparisons) 
             .ended
             .map(|_| format!("No difference can be proven with fewer than {needed} pairs."));
     }
-    let uneven = compared.comparisons.iter().find(|comparison| {
-        comparison.orders.iter().any(|count| (*count as usize) < MIN_PAIRS_PER_ORDER)
+    let (baseline, others) = file.variants.split_first()?;
+    let (variant, uneven) = others.iter().zip(&compared.judged).find(|(_, judged)| {
+        judged.orders.iter().any(|count| (*count as usize) < MIN_PAIRS_PER_ORDER)
     })?;
     let [ab, ba] = uneven.orders;
     Some(format!(
         "{} ran first in {ab} pairs and {} in {ba}, which can't separate a difference from a drift. Add pairs.",
-        uneven.a, uneven.b
+        baseline.name, variant.name
     ))
 }
 

@@ -32,7 +32,7 @@ pub(super) fn evaluate_experiment_checks(
         checks.extend(evaluate_variant_checks(file, index, variant));
     }
     checks.extend(comparison_checks);
-    if view.comparisons.iter().all(|comparison| comparison.primaries.is_empty()) {
+    if view.judged.primaries().next().is_none() {
         let reason = view.problem.as_deref().unwrap_or("there is no valid pair of periods");
         checks.push(
             Check::new(CheckKind::Comparison, "periods count").with_result(NotChecked, reason),

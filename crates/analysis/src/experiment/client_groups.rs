@@ -1,12 +1,14 @@
 //! Compares the groups of clients of two variants, pair by pair. No check rests on them.
 
+use std::collections::BTreeMap;
+
 use fwit_quantities::sides::Sides;
 use fwit_stats::error::StatsError;
 
 use super::evidence::build_evidence;
-use super::format::{ClientGroupComparison, MetricUnit};
 use super::judged::ReportedMetric;
 use super::paired::{PairTests, PairedValues, TestedMetric};
+use super::test_results::MetricUnit;
 use crate::judgement::by_clients::{ChangedClients, VerdictsByClients};
 use crate::judgement::metric_choice::for_client_groups;
 use crate::judgement::trade_off::TradeOffEvidence;
@@ -25,7 +27,8 @@ pub(super) struct GroupsOfVariants {
 
 pub(super) struct JudgedGroups {
     pub metrics: Vec<ReportedMetric>,
-    pub report: ClientGroupComparison,
+    /// By the names of the primary metrics whose change does not hold for each group.
+    pub changed_clients: BTreeMap<String, ChangedClients>,
     /// Without medians across groups.
     pub judgement: Judgement,
     /// The sentence for the file.
@@ -112,10 +115,7 @@ impl GroupsOfVariants {
             .zip(&of_groups.metrics)
             .map(|(tested, judged)| tests.report(tested, judged.verdict));
         let metrics = Vec::from_iter(metrics);
-        let report = ClientGroupComparison {
-            metrics: ReportedMetric::to_file(&metrics),
-            changed_clients: changed_clients.collect(),
-        };
+        let changed_clients = changed_clients.collect();
         let trade_off = TradeOffEvidence {
             judgement: &judgement,
             of_all,
@@ -124,6 +124,6 @@ impl GroupsOfVariants {
             stale_share: None,
         };
         let trade_off = trade_off.find().map(|it| it.describe(tests.variants.b));
-        Ok(JudgedGroups { metrics, report, judgement, trade_off })
+        Ok(JudgedGroups { metrics, changed_clients, judgement, trade_off })
     }
 }

@@ -92,7 +92,7 @@ pub fn combine_experiments(files: &[ExperimentFile]) -> Result<ExperimentFile, V
     all.id = format!("{}-all{}", first.id, files.len());
     all.labels = fwit_run_file::labels::UserLabels::default();
     all.edited = fwit_run_file::labels::EditTimes::default();
-    all.comparisons = Vec::new();
+    all.comparisons = Default::default();
     Ok(all)
 }
 
@@ -155,9 +155,8 @@ pub fn analyze_experiments_together(
     files: &[ExperimentFile],
 ) -> Result<Vec<ExperimentView>, RunFileError> {
     let smallest_p = |file: &ExperimentFile| {
-        let comparisons = analyze_among_others(file, 0.0)?.comparisons;
-        let primaries = comparisons.iter().flat_map(|comparison| &comparison.primaries);
-        Ok(primaries.map(|metric| metric.p_corrected).fold(1.0, f64::min))
+        let judged = analyze_among_others(file, 0.0)?.judged;
+        Ok(judged.primaries().map(|metric| metric.tests.p_corrected).fold(1.0, f64::min))
     };
     let smallest = files.iter().map(smallest_p).collect::<Result<Vec<f64>, RunFileError>>()?;
     let corrected = fwit_stats::multiplicity::hochberg_adjust(&smallest)
@@ -182,7 +181,7 @@ mod tests {
         assert_eq!((all.design.pairs, all.periods.len()), (20, 40));
         assert!(all.periods.windows(2).all(|w| w[0].started_s < w[1].started_s));
         let compared = compare_variants_with_first(&all).unwrap();
-        assert_eq!(compared.comparisons[0].primaries[0].pairs, 20);
+        assert_eq!(compared.judged[0].primaries[0].tests.pairs, 20);
         assert!(Experiment::from_file(&all).is_ok());
         let again = combine_experiments(&[first.clone(), all.clone(), second.clone()]).unwrap();
         assert_eq!((again.design, again.periods), (all.design, all.periods));

@@ -19,7 +19,8 @@ use super::client_groups::{GroupsOfVariants, JudgedGroups};
 use super::evidence::{
     PairEstimator, TestedEvidence, VariantPeriods, paired_values, report_without_gate,
 };
-use super::format::{ExperimentFile, PeriodCounts, PeriodRecord, VariantPercentileRatio};
+use super::comparisons_json::{ComparisonsJson, JsonExtras};
+use super::format::{ExperimentFile, PeriodRecord};
 use super::judged::{JudgedVariant, ReportedMetric};
 use super::metrics::{
     ClientDelay, OperationGroup, PeriodMetrics, VariantNames, exploratory_metrics,
@@ -27,7 +28,7 @@ use super::metrics::{
 };
 use super::model::{min_pairs_for_period_order, min_pairs_for_significance};
 use super::paired::{PairTests, PairedValues, TestedMetric, to_ratios};
-use super::view::{MetricUnit, VariantComparison};
+use super::test_results::{MetricUnit, PeriodCounts, VariantPercentileRatio};
 use crate::checks::Check;
 use crate::judgement::caveat::{Cause, Caveats};
 use crate::judgement::sentence::{describe_conclusion, describe_too_few_pairs};
@@ -42,15 +43,12 @@ use crate::run::columns::BetterDirection;
 /// The comparisons of an experiment, with the metrics of its periods and the included pairs.
 #[derive(Clone, Debug, Default)]
 pub struct VariantComparisons {
+    pub(super) json: ComparisonsJson,
     /// Each variant compared with the first.
-    pub comparisons: Vec<VariantComparison>,
-    /// One for each comparison, which is written from it.
-    pub(super) judged: Vec<JudgedVariant>,
+    pub judged: Vec<JudgedVariant>,
     /// Empty for two variants, and while the experiment is in progress.
     pub(super) standings: Standings,
     pub(super) checks: Vec<Check>,
-    /// The warnings of all comparisons.
-    pub(super) caveats: Caveats,
     /// The metrics of every period, in file order.
     pub(super) period_metrics: Vec<PeriodMetrics>,
     /// For each included pair, the index of each variant's period in the file.
@@ -85,8 +83,8 @@ pub fn compare_variants_with_first(
 /// The primary metrics of each comparison for an experiment in progress.
 pub fn interim_primary_comparisons(
     file: &ExperimentFile,
-) -> Result<Vec<VariantComparison>, RunFileError> {
-    Ok(compare_variants(file, Analysis::Interim)?.comparisons)
+) -> Result<Vec<JudgedVariant>, RunFileError> {
+    Ok(compare_variants(file, Analysis::Interim)?.judged)
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -196,24 +194,25 @@ impl VariantComparisons {
         listed.extend(report_main_shift(&tests, &judgement, runs)?);
         let min_pairs = min_pairs_for_significance(file.variants.len());
         let checks = Vec::from_iter(listed.iter().map(|metric| tests.check(metric, min_pairs)));
-        let warnings = list_warnings(names, runs, periods);
         let mut trade_off = None;
-        let mut client_groups = None;
-        let mut judged = JudgedVariant { primaries: listed, ..JudgedVariant::default() };
+        let mut extras = JsonExtras::default();
+        let mut judged = JudgedVariant {
+            primaries: listed,
+            orders: tests.permutations.order_counts(),
+            excluded: indexes.map(|index| count_periods(file, index)),
+            caveats: list_warnings(names, runs, periods),
+            ..JudgedVariant::default()
+        };
         if let Some(groups) =
             self.judge_client_groups(file, indexes, analysis, runs, &estimator, &judgement)?
         {
             judgement = groups.judgement;
             trade_off = groups.trade_off;
-            client_groups = Some(groups.report);
+            extras.changed_clients = Some(groups.changed_clients);
             judged.by_clients = groups.metrics;
         }
-        let headline = match trade_off {
-            Some(headline) => headline,
-            None => describe_comparison(file, self.pairs.len(), &judgement, names),
-        };
-        let orders = tests.permutations.order_counts();
-        let mut shift = Vec::new();
+        extras.headline = trade_off
+            .unwrap_or_else(|| describe_comparison(file, self.pairs.len(), &judgement, names));
         if analysis != Analysis::Interim {
             let tests = PairTests { p_among_experiments: 0.0, ..tests };
             let metrics = exploratory_metrics(&self.period_metrics, &file.margins);
@@ -222,25 +221,10 @@ impl VariantComparisons {
                 .retain(|tail| judged.exploratory.iter().all(|it| it.metric() != tail.metric()));
             judged.exploratory.extend(unlisted_tails);
             judged.control = compare_with_itself(self, file, variant)?;
-            shift = ratios_by_group(periods, file.seed)?;
+            extras.shift = ratios_by_group(periods, file.seed)?;
         }
-        let comparison = VariantComparison {
-            a: names.baseline.into(),
-            b: names.candidate.into(),
-            variant: variant as u32,
-            headline,
-            client_groups,
-            warnings: warnings.lines(),
-            orders,
-            excluded: indexes.map(|index| count_periods(file, index)),
-            primaries: ReportedMetric::to_file(&judged.primaries),
-            exploratory: ReportedMetric::to_file(&judged.exploratory),
-            control: ReportedMetric::to_file(&judged.control),
-            shift,
-        };
         self.checks.extend(checks);
-        self.caveats.extend(warnings);
-        self.comparisons.push(comparison);
+        self.json.push(names, &judged, extras);
         self.judged.push(JudgedVariant { shown: judgement, ..judged });
         Ok(())
     }
@@ -638,53 +622,75 @@ pub(super) mod tests {
         file
     }
 
+    fn headline_of(compared: &VariantComparisons) -> String {
+        serde_json::to_value(&compared.json).unwrap()[0]["headline"].as_str().unwrap().into()
+    }
+
+    #[test]
+    fn the_levels_are_the_means_of_the_periods_and_the_change_is_theirs() {
+        let mut file = experiment_with_slowdown(1.5);
+        // With more pairs in one order, the adjusted ratio is not that of the means.
+        file.periods.truncate(18);
+        let compared = compare_variants_with_first(&file).unwrap();
+        let ReportedMetric { judged, tests, values } = &compared.judged[0].primaries[1];
+        let means = values.as_ref().map(|it| it.iter().product::<f64>().powf(1.0 / 9.0));
+        for (shown, mean) in judged.estimate.values.into_iter().zip(means) {
+            assert!((shown / mean - 1.0).abs() < 1e-9, "{shown} against {mean}");
+        }
+        assert!((judged.estimate.ratio - means.candidate / means.baseline).abs() < 1e-9);
+        assert!((judged.estimate.ratio - tests.adjusted_ratio).abs() > 1e-6);
+    }
+
     #[test]
     fn detects_latency_difference_and_equivalent_throughput() {
         let compared = compare_variants_with_first(&experiment_with_slowdown(1.5)).unwrap();
-        let c = &compared.comparisons[0];
-        let names: Vec<&str> = c.primaries.iter().map(|m| m.name.as_str()).collect();
+        let c = &compared.judged[0];
+        let names: Vec<&str> = c.primaries.iter().map(|m| m.metric().name.as_str()).collect();
         assert_eq!(names, crate::experiment::PRIMARY_METRIC_NAMES);
         let read = &c.primaries[1];
         assert_eq!(
-            (read.verdict, read.pairs, read.improves),
+            (read.tests.verdict, read.tests.pairs, read.judged.estimate.looks_better()),
             (ReportedVerdict::Different, 10, false)
         );
-        let [low, high] = read.ci95.unwrap();
-        assert!(low < 1.5 && 1.5 < high && (read.ratio - 1.5).abs() < 0.05, "{read:?}");
-        assert!(read.p <= read.p_corrected && read.p_corrected < 0.05);
-        assert_eq!(c.primaries[0].verdict, ReportedVerdict::NoRelevantDifference);
-        assert!(c.headline.starts_with("Sticky: reads 5"), "{}", c.headline);
-        assert!(read.text.contains("sticky is 5"), "{}", read.text);
+        let [low, high] = read.interval_of_ratio().unwrap();
+        assert!(low < 1.5 && 1.5 < high && (read.tests.adjusted_ratio - 1.5).abs() < 0.05, "{read:?}");
+        assert!(read.tests.p <= read.tests.p_corrected && read.tests.p_corrected < 0.05);
+        assert_eq!(c.primaries[0].tests.verdict, ReportedVerdict::NoRelevantDifference);
+        assert!(headline_of(&compared).starts_with("Sticky: reads 5"), "{}", headline_of(&compared));
+        assert!(read.tests.text.contains("sticky is 5"), "{}", read.tests.text);
         assert!(
-            read.text.contains("% slower than not sticky (95 % confidence interval +"),
+            read.tests.text.contains("% slower than not sticky (95 % confidence interval +"),
             "{}",
-            read.text
+            read.tests.text
         );
         // Comparing a variant with itself shows no difference.
         assert_eq!(c.control.len(), 5);
         assert!(
-            c.control.iter().all(|m| m.verdict != ReportedVerdict::Different),
+            c.control.iter().all(|m| m.tests.verdict != ReportedVerdict::Different),
             "{:?}",
             c.control
         );
-        assert_eq!(c.control[1].pairs, 10);
+        assert_eq!(c.control[1].tests.pairs, 10);
         // The shift is the same at all percentiles.
+        let shift = serde_json::to_value(&compared.json).unwrap()[0]["shift"].take();
+        let shift: Vec<(String, Vec<VariantPercentileRatio>)> =
+            serde_json::from_value(shift).unwrap();
         assert_eq!(
-            c.shift.iter().map(|s| s.0.as_str()).collect::<Vec<_>>(),
+            shift.iter().map(|s| s.0.as_str()).collect::<Vec<_>>(),
             ["reads", "writes", "all operations"]
         );
-        let median = c.shift[0].1.iter().find(|p| p.p == 0.5).unwrap();
+        let median = shift[0].1.iter().find(|p| p.p == 0.5).unwrap();
         assert!((median.ratio.unwrap() - 1.5).abs() < 0.05 && median.band.is_some());
     }
 
     #[test]
     fn reports_no_difference_for_equal_variants() {
         let compared = compare_variants_with_first(&experiment_with_slowdown(1.0)).unwrap();
-        let c = &compared.comparisons[0];
+        let c = &compared.judged[0];
         assert!(
-            c.primaries.iter().all(|m| m.verdict != ReportedVerdict::Different),
+            c.primaries.iter().all(|m| m.tests.verdict != ReportedVerdict::Different),
             "{}",
-            c.headline
+            headline_of(&compared)
         );
     }
 
@@ -693,32 +699,32 @@ pub(super) mod tests {
         let mut file = experiment_with_slowdown(1.5);
         file.periods[4].invalid = Some("the leader changed".into());
         let compared = compare_variants_with_first(&file).unwrap();
-        assert_eq!((compared.pairs.len(), compared.comparisons[0].primaries[0].pairs), (9, 9));
+        assert_eq!((compared.pairs.len(), compared.judged[0].primaries[0].tests.pairs), (9, 9));
         for period in &mut file.periods[4..] {
             period.invalid = Some("no".into());
         }
         let few = compare_variants_with_first(&file).unwrap();
-        let headline = &few.comparisons[0].headline;
+        let headline = headline_of(&few);
         assert!(headline.ends_with(" % slower (unconfirmed)."), "{headline}");
         file.periods.clear();
         assert!(
-            compare_variants_with_first(&file).unwrap().comparisons[0]
-                .headline
-                .contains("No pair of periods")
+            headline_of(&compare_variants_with_first(&file).unwrap())                .contains("No pair of periods")
         );
     }
 
     #[test]
     fn swapping_variants_inverts_every_ratio() {
         let mut file = experiment_with_slowdown(1.3);
-        let straight = compare_variants_with_first(&file).unwrap().comparisons.remove(0);
+        let straight = compare_variants_with_first(&file).unwrap().judged.remove(0);
         file.variants.reverse();
         for period in &mut file.periods {
             period.variant = 1 - period.variant;
         }
-        let swapped = compare_variants_with_first(&file).unwrap().comparisons.remove(0);
+        let swapped = compare_variants_with_first(&file).unwrap().judged.remove(0);
         for (s, t) in straight.primaries.iter().zip(&swapped.primaries) {
-            assert!((s.ratio * t.ratio - 1.0).abs() < 1e-9);
+            assert!((s.judged.estimate.ratio * t.judged.estimate.ratio - 1.0).abs() < 1e-9);
+            let (s, t) = (&s.tests, &t.tests);
+            assert!((s.adjusted_ratio * t.adjusted_ratio - 1.0).abs() < 1e-9);
             assert_eq!((s.p, s.verdict), (t.p, t.verdict));
         }
     }

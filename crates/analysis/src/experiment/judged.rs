@@ -3,9 +3,10 @@
 use fwit_quantities::sides::Sides;
 use serde::{Deserialize, Serialize};
 
-use super::format::MetricComparison;
+use super::test_results::{MetricUnit, PeriodCounts, TestResults};
+use crate::judgement::caveat::Caveats;
 use crate::judgement::standings::Standings;
-use crate::judgement::{JudgedMetric, Judgement, Metric, Statistic};
+use crate::judgement::{Basis, JudgedMetric, Judgement, Metric, Statistic};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct JudgedExperiment {
@@ -17,6 +18,13 @@ pub struct JudgedExperiment {
     pub standings: Standings,
     /// If a benchmark fails with the candidate alone, the detail of that check.
     pub benchmark_failure: Option<String>,
+}
+
+impl JudgedExperiment {
+    /// Those of all variants.
+    pub fn primaries(&self) -> impl Iterator<Item = &ReportedMetric> + Clone {
+        self.variants.iter().flat_map(|variant| &variant.primaries)
+    }
 }
 
 /// A variant against the first.
@@ -32,9 +40,23 @@ pub struct JudgedVariant {
     pub by_clients: Vec<ReportedMetric>,
     /// What a headline may state. It has no median that hides a group of clients.
     pub shown: Judgement,
+    /// The number of included pairs in which the baseline ran first, and in which this variant did.
+    pub orders: [u32; 2],
+    pub excluded: Sides<PeriodCounts>,
+    pub caveats: Caveats,
 }
 
 impl JudgedVariant {
+    /// The metric that a bisection follows. It has a ratio, and is proven to be worse.
+    pub fn largest_slowdown(&self, is_benchmark: bool) -> Option<&ReportedMetric> {
+        let worse = self.primaries.iter().filter(|ReportedMetric { judged, tests, .. }| {
+            let has_ratio =
+                tests.difference.is_none() && (tests.unit == MetricUnit::Micros || is_benchmark);
+            has_ratio && tests.verdict.is_difference() && !judged.estimate.looks_better()
+        });
+        worse.max_by(|a, b| a.judged.estimate.size().total_cmp(&b.judged.estimate.size()))
+    }
+
     /// Whether the groups of clients have changed differently in this metric of all clients.
     pub fn is_split_by_clients(&self, whole: &Metric) -> bool {
         self.shown.metrics.iter().any(|judged| judged.estimate.metric.is_part_of(whole))
@@ -60,8 +82,7 @@ impl JudgedVariant {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ReportedMetric {
     pub judged: JudgedMetric,
-    /// The results of its tests, as the file has them.
-    pub tests: MetricComparison,
+    pub tests: TestResults,
     /// One for each pair that was tested.
     pub values: Sides<Vec<f64>>,
 }
@@ -71,8 +92,13 @@ impl ReportedMetric {
         &self.judged.estimate.metric
     }
 
-    pub(super) fn to_file(metrics: &[ReportedMetric]) -> Vec<MetricComparison> {
-        metrics.iter().map(|metric| metric.tests.clone()).collect()
+    /// Whether it is a tail of all periods together.
+    pub fn is_pooled(&self) -> bool {
+        matches!(self.judged.estimate.basis, Basis::PooledPairs { .. })
+    }
+
+    pub fn interval_of_ratio(&self) -> Option<[f64; 2]> {
+        self.judged.estimate.interval.filter(|_| self.tests.difference.is_none())
     }
 }
 

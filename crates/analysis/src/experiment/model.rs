@@ -297,7 +297,7 @@ pub fn default_experiment_file(
         environment: BTreeMap::new(),
         calibration: BTreeMap::new(),
         extended: Vec::new(),
-        comparisons: Vec::new(),
+        comparisons: Default::default(),
         periods: Vec::new(),
         benchmark: None,
     }

@@ -10,7 +10,7 @@ use fwit_stats::repeats::geometric_mean;
 
 use super::judged::ReportedMetric;
 use super::metrics::{VariantNames, describe_verdict};
-use super::view::{AbsoluteDifference, MetricComparison, MetricUnit, ReportedVerdict};
+use super::test_results::{AbsoluteDifference, MetricUnit, MorePairs, ReportedVerdict, TestResults};
 use crate::checks::{Check, CheckKind, CheckStatus};
 use crate::judgement::{Basis, Certainty, Estimate, JudgedMetric, Metric, Outcome, Verdict};
 
@@ -125,13 +125,12 @@ impl PairTests<'_> {
     pub fn report(&self, tested: &TestedMetric, verdict: Verdict) -> ReportedMetric {
         ReportedMetric {
             judged: JudgedMetric { estimate: tested.estimate.clone(), verdict },
-            tests: self.to_file(tested, verdict),
+            tests: self.results_of(tested, verdict),
             values: tested.paired.values.clone(),
         }
     }
 
-    /// Writes a tested metric into the fields of an experiment's file.
-    fn to_file(&self, tested: &TestedMetric, verdict: Verdict) -> MetricComparison {
+    fn results_of(&self, tested: &TestedMetric, verdict: Verdict) -> TestResults {
         let TestedMetric { paired, means, estimate, comparison, result } = tested;
         let Sides { baseline: a, candidate: b } = *means;
         // The tests of a pooled tail are of shares, whose sizes say nothing about the latency.
@@ -144,39 +143,28 @@ impl PairTests<'_> {
         let advice = result.sample_size_advice.filter(|_| {
             verdict.is_comparable() && !is_pooled && !estimate.metric.counts_failures()
         });
-        let ci90 = if let Basis::Pairs { ci90, .. } = estimate.basis { ci90 } else { None };
-        MetricComparison {
+        let is_of_tested_values = paired.scale().is_none() && estimate.values == paired.means();
+        TestResults {
             id: paired.id.clone(),
-            name: paired.metric.name.clone(),
             unit: paired.unit,
-            a,
-            b,
-            ratio: estimate.ratio,
-            difference,
-            masked_by_delay: verdict.masked_by().is_some(),
-            ratio_bound: verdict.bound(),
-            not_comparable: !verdict.is_comparable() && verdict.masked_by().is_none(),
-            lower_bound: estimate.is_lower_bound && verdict.is_comparable(),
-            pooled: is_pooled,
-            ci95: estimate.interval.filter(|_| difference.is_none()),
-            ci90: ci90.filter(|_| verdict.is_comparable()),
-            p: comparison.p,
-            p_corrected: result.p.max(self.p_among_experiments),
-            p_valid: !self.design.is_sequential,
-            p_equivalence: (!is_pooled).then_some(result.p_equivalence),
-            e: result.log_e.map(libm::exp),
-            margin: paired.metric.margin,
-            verdict: reported,
-            more_pairs: advice.map(|advice| advice.additional.pairs),
-            more_pairs_at_most: advice.map(|advice| advice.additional.upper_bound),
-            planned_effect: advice.filter(|_| difference.is_none()).map(|advice| advice.effect),
-            text: self.describe(tested, verdict, reported, difference),
             pairs: comparison.log_ratios.len() as u32,
+            means: *means,
+            adjusted_ratio: if is_of_tested_values { comparison.ratio() } else { estimate.ratio },
             // The spread of a single pair is undefined.
             sd: if comparison.sd.is_finite() { comparison.sd } else { 0.0 },
-
-            improves: estimate.looks_better(),
-            latency: !paired.metric.is_higher_better(),
+            difference,
+            p: comparison.p,
+            p_corrected: result.p.max(self.p_among_experiments),
+            p_equivalence: (!is_pooled).then_some(result.p_equivalence),
+            are_p_values_valid: !self.design.is_sequential,
+            e: result.log_e.map(libm::exp),
+            verdict: reported,
+            more_pairs: advice.map(|advice| MorePairs {
+                expected: advice.additional.pairs,
+                at_most: advice.additional.upper_bound,
+                effect: difference.is_none().then_some(advice.effect),
+            }),
+            text: self.describe(tested, verdict, reported, difference),
         }
     }
 
@@ -250,7 +238,7 @@ impl PairTests<'_> {
             }
             _ => metric.text.clone(),
         };
-        self.new_check(&metric.name).with_result(status, detail)
+        self.new_check(&reported.metric().name).with_result(status, detail)
     }
 }
 

@@ -260,13 +260,13 @@ mod tests {
         let file = experiment_with_slowdown(1.1);
         let json = serde_json::to_vec(&file).unwrap();
         let (mut again, view) = read_and_analyze_experiment(&json).unwrap();
-        assert!(again.comparisons == view.comparisons && view.comparisons.len() == 1);
+        assert!(again.comparisons == view.comparisons && view.comparisons != Default::default());
         let written = serde_json::to_vec(&again).unwrap();
         assert!(
             serde_json::to_vec(&read_and_analyze_experiment(&written).unwrap().0).unwrap()
                 == written
         );
-        again.comparisons.clear();
+        again.comparisons = Default::default();
         assert!(again == file);
         // The file has twenty runs with two operations.
         assert!(json.len() < 1_000_000, "{}", json.len());

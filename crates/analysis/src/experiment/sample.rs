@@ -3,7 +3,7 @@
 use fwit_quantities::sides::Sides;
 
 use super::judged::ReportedMetric;
-use super::view::{MetricComparison, MetricUnit, ReportedVerdict};
+use super::view::{MetricUnit, ReportedVerdict, TestResults};
 use crate::judgement::work::WorkDifference;
 use crate::judgement::{Estimate, JudgedMetric, Metric, Policy, Scope, Statistic, judge_metric};
 
@@ -13,44 +13,30 @@ pub fn sample_median(scope: Scope, ratio: f64) -> ReportedMetric {
     let verdict =
         if ratio == 1.0 { ReportedVerdict::Inconclusive } else { ReportedVerdict::Different };
     let tests = sample_tests(&metric.name, ratio, verdict);
-    let values = Sides::new(tests.a, tests.b);
-    let estimate = Estimate { interval: tests.ci95, ..Estimate::new(metric, values) };
+    let values = tests.means;
+    let interval = Some([ratio * 0.98, ratio * 1.02]);
+    let estimate = Estimate { interval, ..Estimate::new(metric, values) };
     let verdict = judge_metric(&estimate, &WorkDifference::default(), Policy::Gate);
     let values = values.map(|value| vec![value]);
     ReportedMetric { judged: JudgedMetric { estimate, verdict }, tests, values }
 }
 
-fn sample_tests(name: &str, ratio: f64, verdict: ReportedVerdict) -> MetricComparison {
-    MetricComparison {
+fn sample_tests(name: &str, ratio: f64, verdict: ReportedVerdict) -> TestResults {
+    TestResults {
         id: name.replace(' ', "."),
-        difference: None,
-        masked_by_delay: false,
-        ratio_bound: None,
-        not_comparable: false,
-        lower_bound: false,
-        pooled: false,
-        name: name.into(),
         unit: MetricUnit::Micros,
-        a: 1_000.0,
-        b: 1_000.0 * ratio,
-        ratio,
-        ci95: Some([ratio * 0.98, ratio * 1.02]),
-        ci90: Some([ratio * 0.99, ratio * 1.01]),
+        pairs: 10,
+        means: Sides::new(1_000.0, 1_000.0 * ratio),
+        adjusted_ratio: ratio,
+        sd: 0.02,
+        difference: None,
         p: 0.01,
         p_corrected: 0.04,
         p_equivalence: None,
-        margin: 0.05,
-        verdict,
-        p_valid: true,
+        are_p_values_valid: true,
         e: None,
+        verdict,
         more_pairs: None,
-        more_pairs_at_most: None,
-        planned_effect: None,
         text: String::new(),
-        pairs: 10,
-        sd: 0.02,
-
-        improves: ratio < 1.0,
-        latency: true,
     }
 }

@@ -12,7 +12,7 @@ use super::compare;
 use super::format::{ExperimentFile, PeriodRecord};
 use super::model::{Experiment, MAX_PAIRS};
 use super::period::PeriodId;
-use super::view::{ExperimentProgress, InterimVerdict, ReportedVerdict, VariantComparison};
+use super::view::{ExperimentProgress, InterimVerdict, ReportedVerdict};
 use crate::run::view::LiveSnapshot;
 
 /// An event during an experiment.
@@ -150,18 +150,16 @@ fn list_pending_pairs(experiment: &Experiment, finished: &[PeriodRecord]) -> Vec
 /// Verdicts on the pairs so far. They are based only on e-values, so they are valid at any time.
 fn interim_verdicts(file: &ExperimentFile) -> Vec<InterimVerdict> {
     let Ok(compared) = compare::interim_primary_comparisons(file) else { return Vec::new() };
-    let verdicts_of = |c: &VariantComparison| -> Vec<InterimVerdict> {
-        c.primaries
-            .iter()
-            .map(|m| InterimVerdict {
-                metric: m.name.clone(),
-                variant: c.variant,
-                verdict: m.verdict,
-                description: m.text.clone(),
-            })
-            .collect()
-    };
-    compared.iter().flat_map(verdicts_of).collect()
+    let mut verdicts = Vec::new();
+    for (variant, judged) in (1..).zip(&compared) {
+        verdicts.extend(judged.primaries.iter().map(|reported| InterimVerdict {
+            metric: reported.metric().name.clone(),
+            variant,
+            verdict: reported.tests.verdict,
+            description: reported.tests.text.clone(),
+        }));
+    }
+    verdicts
 }
 
 /// Whether the metric in `stop_when_decided` is decided in every comparison.
@@ -229,13 +227,13 @@ pub(super) mod tests {
         assert_eq!(order.len(), 14);
         assert_eq!(extended.periods, file.periods);
         // Now p-values are not valid any more, and e-values are used.
-        let m = &compare_variants_with_first(&extended).unwrap().comparisons[0].primaries[1];
-        assert!(!m.p_valid && m.e.unwrap() > 100.0, "{m:?}");
+        let m = &compare_variants_with_first(&extended).unwrap().judged[0].primaries[1].tests;
+        assert!(!m.are_p_values_valid && m.e.unwrap() > 100.0, "{m:?}");
         assert!(extend_experiment(&file, 0).is_err() && extend_experiment(&file, 191).is_err());
         let mut balanced = file;
         balanced.design.extendable = false;
         assert!(extend_experiment(&balanced, 4).unwrap_err().message.contains("balanced"));
-        let m = &compare_variants_with_first(&balanced).unwrap().comparisons[0].primaries[1];
-        assert!(m.p_valid && m.e.is_none());
+        let m = &compare_variants_with_first(&balanced).unwrap().judged[0].primaries[1].tests;
+        assert!(m.are_p_values_valid && m.e.is_none());
     }
 }

@@ -91,7 +91,7 @@ fn validate_experiment(file: &ExperimentFile) -> Result<Experiment, Vec<Validati
 fn setup_with_order(file: &ExperimentFile, order: &[Vec<usize>]) -> ExperimentFile {
     let mut setup = file.clone();
     setup.periods = Vec::new();
-    setup.comparisons = Vec::new();
+    setup.comparisons = Default::default();
     setup.problem = None;
     setup.ended = None;
     setup.name = setup.name.trim().to_string();

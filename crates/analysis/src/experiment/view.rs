@@ -14,9 +14,9 @@ use crate::environment::marks_simulation;
 use crate::judgement::caveat::{Cause, Caveats};
 use crate::run::view::{RunEndReason, RunView};
 
-pub use super::format::{
-    AbsoluteDifference, MetricComparison, MetricUnit, ReportedVerdict, VariantComparison,
-    VariantPercentileRatio,
+pub use super::comparisons_json::ComparisonsJson;
+pub use super::test_results::{
+    AbsoluteDifference, MetricUnit, MorePairs, ReportedVerdict, TestResults,
 };
 
 /// Drift over the first variant's periods.
@@ -118,8 +118,7 @@ pub struct ExperimentView {
     pub settle_s: f64,
     /// Names and units of the primary metrics, as in [`PeriodView::values`].
     pub metrics: Vec<(String, MetricUnit)>,
-    /// Each variant compared with the first.
-    pub comparisons: Vec<VariantComparison>,
+    pub comparisons: ComparisonsJson,
     #[serde(default, with = "only_between_threads")]
     pub judged: JudgedExperiment,
     /// The plan's checks for each variant, and the comparisons.
@@ -148,8 +147,7 @@ pub struct ExperimentView {
 impl ExperimentView {
     /// Whether the corrected tests prove a difference that may be larger than its margin.
     pub fn has_relevant_difference(&self) -> bool {
-        let mut primaries = self.judged.variants.iter().flat_map(|variant| &variant.primaries);
-        primaries.any(|metric| metric.tests.is_relevant_difference())
+        self.judged.primaries().any(|metric| metric.tests.is_relevant_difference())
     }
 
     /// Whether a figure is undecided because of the browser.

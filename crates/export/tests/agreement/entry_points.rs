@@ -57,12 +57,12 @@ impl Statement {
 
     fn of_experiment(view: &ExperimentView) -> Self {
         let claims = |improves| {
-            let metrics = view.comparisons[0].primaries.iter();
-            let matching = metrics.filter(|m| m.is_relevant_difference() && m.improves == improves);
-            matching.map(|metric| (metric.name.clone(), metric.ratio)).collect()
+            let metrics = view.judged.primaries().filter(|it| it.tests.is_relevant_difference());
+            let matching = metrics.map(|it| &it.judged.estimate).filter(|it| it.looks_better() == improves);
+            matching.map(|estimate| (estimate.metric.name.clone(), estimate.ratio)).collect()
         };
         Statement {
-            headline: Some(view.headline.text.clone()),
+            headline: Some(fwit_view_model::experiment::experiment_headline(view).text),
             better: claims(true),
             worse: claims(false),
             stops_gate: Some(stops_gate(&view.checks, CheckKind::Comparison)),
@@ -82,9 +82,7 @@ fn stops_gate(checks: &[Check], kind: CheckKind) -> bool {
 /// The table and the headline.
 pub fn pair([a, b]: &[Run; 2]) -> [Statement; 2] {
     let compared = compare(&[a, b]);
-    let metrics = compared.comparison.metrics.iter().filter(|metric| metric.id != "p99.9");
-    let cells = metrics.filter_map(|metric| Some(&metric.changes[1].as_ref()?.judged));
-    let table = Statement::of_judged(None, cells);
+    let table = Statement::of_judged(None, compared.judged.iter());
     [table, Statement::of_judged(Some(compared.headline), compared.findings.iter())]
 }
 
@@ -165,8 +163,9 @@ pub fn experiment_and_ab([a, b]: &[Vec<Run>; 2]) -> [Statement; 2] {
     );
     assert!(is_worse || ab.worse.is_empty());
     // A bisection may also follow a change within the margin.
-    let slowdown = view.comparisons[0].largest_slowdown(false).filter(|metric| metric.ratio > 1.2);
-    ab.worse.extend(slowdown.map(|metric| (format!("bisect {}", metric.name), metric.ratio)));
+    let slowdown = view.judged.variants[0].largest_slowdown(false).map(|it| &it.judged.estimate);
+    let slowdown = slowdown.filter(|estimate| estimate.ratio > 1.2);
+    ab.worse.extend(slowdown.map(|it| (format!("bisect {}", it.metric.name), it.ratio)));
     [Statement::of_experiment(&analyze_experiment(&files[0]).unwrap()), ab]
 }
 

@@ -22,7 +22,7 @@ pub struct Compared {
     /// Those of the JSON.
     metrics: Vec<Value>,
     /// The judged metrics of the second run.
-    judged: Vec<JudgedMetric>,
+    pub judged: Vec<JudgedMetric>,
     pub findings: Vec<JudgedMetric>,
     pub headline: String,
 }

@@ -213,11 +213,11 @@ pub fn run_experiment_case(case: ExperimentCase, seed: u64) -> ExperimentVerdict
     assert!(clock.now().as_secs() > 0.0 && file.periods.iter().all(|p| p.invalid.is_none()));
     let compared = compare_variants_with_first(&file).unwrap();
     let truth = |name: &str| if name == "throughput" { 1.0 / case.factor } else { case.factor };
-    let metrics = compared.comparisons[0].primaries.iter().map(|m| MetricVerdict {
-        name: m.name.clone(),
-        differs: m.verdict.is_difference(),
-        is_equivalent: m.verdict == ReportedVerdict::NoRelevantDifference,
-        covers_truth: m.ci95.is_none_or(|[low, high]| (low..=high).contains(&truth(&m.name))),
+    let metrics = compared.judged[0].primaries.iter().map(|m| MetricVerdict {
+        name: m.metric().name.clone(),
+        differs: m.tests.verdict.is_difference(),
+        is_equivalent: m.tests.verdict == ReportedVerdict::NoRelevantDifference,
+        covers_truth: m.interval_of_ratio().is_none_or(|[low, high]| (low..=high).contains(&truth(&m.metric().name))),
     });
     ExperimentVerdicts { metrics: metrics.collect() }
 }

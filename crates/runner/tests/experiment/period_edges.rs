@@ -64,13 +64,13 @@ fn short_period_measures_true_throughput() {
         let view =
             analyze_experiment(&run_variants_with_latencies(&plan, [500.0, 1_500.0], seed, 2.0))
                 .unwrap();
-        let all = &view.comparisons[0].primaries;
-        let rate = all.iter().find(|m| m.name.contains("throughput")).unwrap();
-        let [low, high] = rate.ci95.unwrap();
+        let all = &view.judged.variants[0].primaries;
+        let rate = all.iter().find(|m| m.metric().name.contains("throughput")).unwrap();
+        let [low, high] = rate.interval_of_ratio().unwrap();
         covered += usize::from(low <= 1.0 / 3.0 && 1.0 / 3.0 <= high);
         let p50 =
-            view.comparisons[0].exploratory.iter().chain(all).find(|m| m.name.contains("p50"));
-        let ratio = p50.unwrap().ratio;
+            view.judged.variants[0].exploratory.iter().chain(all).find(|m| m.metric().name.contains("p50"));
+        let ratio = p50.unwrap().judged.estimate.ratio;
         assert!((ratio - 3.0).abs() < 0.02, "{ratio}");
     }
     assert!(covered >= 8, "{covered} of 10");
@@ -86,10 +86,10 @@ fn slow_open_loads_at_same_rate_have_same_throughput() {
         let view =
             analyze_experiment(&run_variants_with_latencies(&plan, [50.0, 800.0], seed, 1.0))
                 .unwrap();
-        let all = &view.comparisons[0].primaries;
-        let rate = all.iter().find(|m| m.name.contains("throughput")).unwrap();
-        let small = rate.verdict == ReportedVerdict::SmallerThanMargin;
-        different += usize::from(rate.verdict.is_difference() && !small);
+        let all = &view.judged.variants[0].primaries;
+        let rate = all.iter().find(|m| m.metric().name.contains("throughput")).unwrap();
+        let small = rate.tests.verdict == ReportedVerdict::SmallerThanMargin;
+        different += usize::from(rate.tests.verdict.is_difference() && !small);
     }
     assert!(different <= 1, "{different} of 30");
 }

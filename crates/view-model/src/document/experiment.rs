@@ -210,11 +210,11 @@ fn statistics_table(
         let Sides { baseline, candidate } = values_of(reported);
         let [change, interval] = change_cells(reported);
         let p = match has_corrected_p_values {
-            _ if !m.p_valid => "no longer valid".into(),
+            _ if !m.are_p_values_valid => "no longer valid".into(),
             true => with_method(format_p_value(m.p_corrected), statistical_methods::WESTFALL_YOUNG),
             false => with_method(format_p_value(m.p), statistical_methods::RANDOMIZATION),
         };
-        let equivalence = m.p_equivalence.filter(|_| m.p_valid).map_or("–".into(), format_p_value);
+        let equivalence = m.p_equivalence.filter(|_| m.are_p_values_valid).map_or("–".into(), format_p_value);
         table_row![
             label_of_metric(reported.metric()),
             baseline,
@@ -224,7 +224,7 @@ fn statistics_table(
             p,
             with_method(format_e_value(m.e), statistical_methods::E_VALUES),
             with_method(
-                format!("±{} ({equivalence})", format_percent(m.margin)),
+                format!("±{} ({equivalence})", format_percent(reported.metric().margin)),
                 statistical_methods::TOST
             ),
             verdict_cell(reported),
@@ -416,8 +416,8 @@ fn summary_blocks(
         blocks
             .extend((compared.len() > 1).then(|| Block::Text(TextStyle::Heading, variant.label())));
         blocks.push(primary_table(variant, &subject).into_block());
-        let tests = variant.judged.primaries_by_clients().into_iter().map(|it| &it.tests);
-        let undecided = tests.filter(|tests| tests.verdict == ReportedVerdict::Inconclusive);
+        let metrics = variant.judged.primaries_by_clients().into_iter();
+        let undecided = metrics.filter(|it| it.tests.verdict == ReportedVerdict::Inconclusive);
         blocks.extend(undecided.filter_map(more_pairs_hint).map(hint_block));
     }
     // The tables above cover the comparisons. Only a gate makes a difference a failure.
@@ -455,7 +455,7 @@ fn primary_table(variant: ComparedVariant, subject: &Subject) -> DocumentTable {
 
     // A pooled tail without a verdict has no check, but it is the only figure of the tail.
     let mut metrics = variant.judged.primaries_by_clients();
-    metrics.extend(variant.judged.exploratory.iter().filter(|it| it.tests.pooled));
+    metrics.extend(variant.judged.exploratory.iter().filter(|it| it.is_pooled()));
     if let Subject::Passes(flow) = subject {
         let pass = Metric::new(Statistic::Percentile(0.5), Scope::Operation(flow.clone()));
         let is_listed = metrics.iter().any(|it| *it.metric() == pass);
@@ -471,7 +471,7 @@ fn primary_table(variant: ComparedVariant, subject: &Subject) -> DocumentTable {
 /// The logarithms of a metric's ratios, divided by `extent`. `None` without an interval of ratios.
 fn log_plot(reported: &ReportedMetric, extent: f64) -> Option<IntervalPlot> {
     let estimate = &reported.judged.estimate;
-    let interval = estimate.interval.filter(|_| reported.tests.difference.is_none())?;
+    let interval = reported.interval_of_ratio()?;
     Some(IntervalPlot {
         estimate: estimate.ratio.ln() / extent,
         interval: interval.map(|end| end.ln() / extent),
@@ -513,11 +513,12 @@ fn primary_row(
     ]
 }
 
-fn verdict_cell(ReportedMetric { judged, tests, .. }: &ReportedMetric) -> TableCell {
+fn verdict_cell(reported: &ReportedMetric) -> TableCell {
+    let ReportedMetric { judged, tests, .. } = reported;
     let is_proven = tests.is_relevant_difference();
     let tone = if is_proven { ChangeDescription::new(judged).tone } else { ColorTone::Faint };
     TableCell {
         tooltip: Some(tests.text.clone()),
-        ..TableCell::with_tone(verdict_label(tests), tone)
+        ..TableCell::with_tone(verdict_label(reported), tone)
     }
 }

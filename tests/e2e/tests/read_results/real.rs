@@ -54,8 +54,8 @@ fn identical_variants_rarely_report_a_difference() {
             "design": { "pairs": 8, "period_s": 4.0, "settle_s": 1.0 },
         });
         let view = run_experiment(&browser, &experiment);
-        let found = view.comparisons[0].primaries.iter().filter(|m| m.verdict.is_difference());
-        let names: Vec<&str> = found.map(|m| m.name.as_str()).collect();
+        let found = view.judged.primaries().filter(|m| m.tests.verdict.is_difference());
+        let names: Vec<&str> = found.map(|m| m.metric().name.as_str()).collect();
         println!("A-A {}: {} pairs, claims {names:?}", i + 1, view.pairs_used);
         false_positives += u32::from(!names.is_empty());
     }
@@ -96,9 +96,9 @@ fn busy_leader_experiment_is_conclusive_and_matches_node_counts() {
     let file = browser.eval(file, &[]).unwrap();
     let (file, view) =
         experiment::read_and_analyze_experiment(file.as_str().unwrap().as_bytes()).unwrap();
-    let headline = &view.comparisons[0].headline;
+    let headline = fwit_view_model::experiment::experiment_headline(&view).text;
     println!("after {took:.0} s: {headline}");
-    let decided = view.comparisons[0].primaries.iter().any(|m| m.verdict.is_difference());
+    let decided = view.judged.primaries().any(|m| m.tests.verdict.is_difference());
     assert!(decided, "{headline}");
     assert!(took < 300.0, "{took} s");
     // The nodes counted every hop that the periods report. They also counted requests from warm-ups

@@ -96,7 +96,7 @@ fn value_in_period(view: &ExperimentView, period: &PeriodView, metric: &Metric) 
     }
     let variant = period.variant as usize;
     let exploratory = &view.judged.variants.get(variant.saturating_sub(1))?.exploratory;
-    let values = &exploratory.iter().find(|it| it.metric() == metric && !it.tests.pooled)?.values;
+    let values = &exploratory.iter().find(|it| it.metric() == metric && !it.is_pooled())?.values;
     let own =
         view.periods.iter().filter(|it| it.variant == period.variant && it.excluded.is_none());
     let pair = own.take_while(|it| it.started_s < period.started_s).count();
