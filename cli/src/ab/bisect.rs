@@ -321,7 +321,8 @@ impl Bisection<'_> {
 fn log_ratio_summary(view: &ExperimentView, id: &str) -> Option<LogRatioSummary> {
     let comparison = view.judged.variants.first()?;
     // A single operation is a primary metric only where it has changed.
-    let mut metrics = comparison.primaries.iter().chain(&comparison.exploratory).map(|it| &it.tests);
+    let mut metrics =
+        comparison.primaries.iter().chain(&comparison.exploratory).map(|it| &it.tests);
     let metric = metrics.find(|m| m.id == id && m.difference.is_none())?;
     Some(LogRatioSummary { mean: metric.adjusted_ratio.ln(), sd: metric.sd, pairs: metric.pairs })
 }

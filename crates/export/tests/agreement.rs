@@ -3,6 +3,7 @@
 
 mod entry_points;
 mod scenario;
+mod tails;
 mod thin_data;
 
 use std::collections::BTreeMap;

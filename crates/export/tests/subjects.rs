@@ -1,5 +1,6 @@
 //! Comparisons of simulated clusters name the true winner, and keep their subject in every output.
 
+mod bounds;
 mod views;
 
 use fwit_analysis::grouping::{Grouping, GroupingChoice};

@@ -135,7 +135,10 @@ fn an_experiment_runs_its_pairs_in_order_and_the_difference_is_found() {
     let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
     let primaries = &view.judged.variants[0].primaries;
     let write = primaries.iter().find(|m| m.metric().name == "write p99").unwrap();
-    assert_eq!((write.tests.verdict, write.tests.pairs, write.judged.estimate.looks_better()), (ReportedVerdict::Different, 8, true));
+    assert_eq!(
+        (write.tests.verdict, write.tests.pairs, write.judged.estimate.looks_better()),
+        (ReportedVerdict::Different, 8, true)
+    );
     let headline = stored_headline(&view);
     assert_eq!(headline, "Sticky: writes are 2.0× faster for 7 of 12 clients.");
     let read = primaries.iter().find(|m| m.metric().name == "read p50").unwrap();
@@ -198,10 +201,13 @@ fn busy_machine_periods_count_and_verdict_warns() {
     let warning = &view.judged.variants[0].caveats.lines()[0];
     assert!(warning.contains("The load generator was busy: times are up to 60"), "{warning}");
     // Reads take 5 ms with both variants, but the delay could hide a difference.
-    let read = view.judged.variants[0].primaries.iter().find(|m| m.metric().name == "read p99").unwrap();
+    let read =
+        view.judged.variants[0].primaries.iter().find(|m| m.metric().name == "read p99").unwrap();
     assert_eq!(read.tests.verdict, ReportedVerdict::Inconclusive, "{read:?}");
     assert!(
-        read.tests.text.contains("can't tell, because the difference is within the browser's delay"),
+        read.tests
+            .text
+            .contains("can't tell, because the difference is within the browser's delay"),
         "{read:?}"
     );
     let check = view.checks.iter().find(|check| check.detail == read.tests.text).unwrap();
@@ -258,10 +264,17 @@ fn experiment_can_be_extended_and_resumed() {
     let view = analyze_experiment(&file_with_outcome(longer, &outcome)).unwrap();
     assert_eq!(view.pairs_used, 11);
     let m = &view.judged.variants[0].primaries[4];
-    assert!(!m.tests.are_p_values_valid && m.tests.e.unwrap() > 100.0 && m.tests.verdict.is_difference(), "{m:?}");
+    assert!(
+        !m.tests.are_p_values_valid
+            && m.tests.e.unwrap() > 100.0
+            && m.tests.verdict.is_difference(),
+        "{m:?}"
+    );
     assert!(view.notes.iter().any(|n| n.starts_with("Results were seen before the end")));
     // This verdict was already reported during the experiment.
-    assert!(claims.borrow().iter().any(|c| c.metric == m.metric().name && c.verdict.is_difference()));
+    assert!(
+        claims.borrow().iter().any(|c| c.metric == m.metric().name && c.verdict.is_difference())
+    );
 
     // The experiment is interrupted in its fourth pair. Only that pair is run again.
     let mut cut = first;

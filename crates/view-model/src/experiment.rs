@@ -40,8 +40,9 @@ pub fn change_cells(reported: &ReportedMetric) -> [TableCell; 2] {
         interval.text = difference.format_interval(tests.unit);
     } else if !judged.verdict.is_comparable() {
         change.text = format_ratio_short(judged.estimate.ratio);
-        interval.text =
-            reported.interval_of_ratio().map_or("–".into(), |[low, high]| format_ratio_range(low, high));
+        interval.text = reported
+            .interval_of_ratio()
+            .map_or("–".into(), |[low, high]| format_ratio_range(low, high));
     }
     [change, interval]
 }

@@ -18,8 +18,7 @@ use super::merge::merge_periods;
 use super::metrics::{LatencyDistribution, OperationGroup, primary_metrics, unit_of};
 use super::model::min_pairs_for_significance;
 use super::view::{
-    DriftView, ExperimentView, PercentileCurveView, PeriodView, ReportedVerdict,
-    VariantView,
+    DriftView, ExperimentView, PercentileCurveView, PeriodView, ReportedVerdict, VariantView,
 };
 use crate::checks::{Check, CheckKind, CheckStatus};
 use crate::judgement::{Metric, OverallFindings, OverallVerdict};
@@ -293,7 +292,8 @@ impl OverallVerdict {
         let is_better = changes().any(|metric| metric.judged.estimate.looks_better());
         let is_worse = changes().any(|metric| !metric.judged.estimate.looks_better())
             || counted().filter(has_failed).any(fails_only_with_b);
-        let is_open = |metric: &ReportedMetric| metric.tests.verdict == ReportedVerdict::Inconclusive;
+        let is_open =
+            |metric: &ReportedMetric| metric.tests.verdict == ReportedVerdict::Inconclusive;
         OverallVerdict::from(OverallFindings {
             has_gain: is_better,
             has_cost: is_worse,

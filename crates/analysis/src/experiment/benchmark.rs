@@ -8,6 +8,7 @@ use fwit_stats::error::StatsError;
 use fwit_stats::randomization::RandomizationTest;
 
 use super::compare::{describe_comparison, inference_design_for, stats_error_to_file_error};
+use super::comparisons_json::{ComparisonsJson, JsonExtras};
 use super::evidence::{build_evidence, choose_all};
 use super::format::{
     BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults, ExperimentFile,
@@ -18,7 +19,6 @@ use super::metrics::VariantNames;
 use super::outlier_detection::OutlierLimit;
 use super::paired::{PairTests, PairedValues};
 use super::view::{ExperimentView, MetricUnit, PeriodView};
-use super::comparisons_json::{ComparisonsJson, JsonExtras};
 use crate::checks::CheckStatus::{Failed, NotChecked, Passed};
 use crate::checks::{Check, CheckKind, check_with_default_name};
 use crate::judgement::caveat::{Cause, Caveats};

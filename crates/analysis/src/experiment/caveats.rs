@@ -33,10 +33,10 @@ pub(super) fn list_caveats(file: &ExperimentFile, compared: &VariantComparisons)
         let line = "The variants were not timed by the same clock, so response times are compared.";
         caveats.add(Cause::Clocks, line.to_string());
     }
-    if compared.judgements.iter().any(|judgement| judgement.work.mix_differs) {
+    if compared.judged.iter().any(|variant| variant.shown.work.mix_differs) {
         caveats.add(Cause::Mix, "Only single operations are comparable.".to_string());
     }
-    if compared.judgements.iter().any(|judgement| judgement.work.browser_limit.is_some()) {
+    if compared.judged.iter().any(|variant| variant.shown.work.browser_limit.is_some()) {
         let line = "It leaves figures undecided. Use a lighter load, or “fwit serve --native”.";
         caveats.add(Cause::ClientDelay, line.to_string());
     }

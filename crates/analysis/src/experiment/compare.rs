@@ -16,10 +16,10 @@ use fwit_stats::randomization::RandomizationTest;
 use fwit_stats::shift::log_ratios_by_percentile;
 
 use super::client_groups::{GroupsOfVariants, JudgedGroups};
+use super::comparisons_json::{ComparisonsJson, JsonExtras};
 use super::evidence::{
     PairEstimator, TestedEvidence, VariantPeriods, paired_values, report_without_gate,
 };
-use super::comparisons_json::{ComparisonsJson, JsonExtras};
 use super::format::{ExperimentFile, PeriodRecord};
 use super::judged::{JudgedVariant, ReportedMetric};
 use super::metrics::{
@@ -653,10 +653,17 @@ pub(super) mod tests {
             (ReportedVerdict::Different, 10, false)
         );
         let [low, high] = read.interval_of_ratio().unwrap();
-        assert!(low < 1.5 && 1.5 < high && (read.tests.adjusted_ratio - 1.5).abs() < 0.05, "{read:?}");
+        assert!(
+            low < 1.5 && 1.5 < high && (read.tests.adjusted_ratio - 1.5).abs() < 0.05,
+            "{read:?}"
+        );
         assert!(read.tests.p <= read.tests.p_corrected && read.tests.p_corrected < 0.05);
         assert_eq!(c.primaries[0].tests.verdict, ReportedVerdict::NoRelevantDifference);
-        assert!(headline_of(&compared).starts_with("Sticky: reads 5"), "{}", headline_of(&compared));
+        assert!(
+            headline_of(&compared).starts_with("Sticky: reads 5"),
+            "{}",
+            headline_of(&compared)
+        );
         assert!(read.tests.text.contains("sticky is 5"), "{}", read.tests.text);
         assert!(
             read.tests.text.contains("% slower than not sticky (95 % confidence interval +"),
@@ -708,7 +715,8 @@ pub(super) mod tests {
         assert!(headline.ends_with(" % slower (unconfirmed)."), "{headline}");
         file.periods.clear();
         assert!(
-            headline_of(&compare_variants_with_first(&file).unwrap())                .contains("No pair of periods")
+            headline_of(&compare_variants_with_first(&file).unwrap())
+                .contains("No pair of periods")
         );
     }
 

@@ -12,7 +12,8 @@ use fwit_stats::metric_family::SampleSizeAdvice;
 use fwit_stats::survival;
 use hdrhistogram::Histogram;
 
-use super::format::{MetricMargins, ReportedVerdict};
+use super::format::MetricMargins;
+use super::test_results::ReportedVerdict;
 use super::view::MetricUnit;
 use crate::judgement::{Estimate, Metric, Scope, Statistic};
 use crate::run::columns::percentile_name;

@@ -10,7 +10,9 @@ use fwit_stats::repeats::geometric_mean;
 
 use super::judged::ReportedMetric;
 use super::metrics::{VariantNames, describe_verdict};
-use super::test_results::{AbsoluteDifference, MetricUnit, MorePairs, ReportedVerdict, TestResults};
+use super::test_results::{
+    AbsoluteDifference, MetricUnit, MorePairs, ReportedVerdict, TestResults,
+};
 use crate::checks::{Check, CheckKind, CheckStatus};
 use crate::judgement::{Basis, Certainty, Estimate, JudgedMetric, Metric, Outcome, Verdict};
 

@@ -131,7 +131,9 @@ impl RunProfile {
         let has_incomplete_parts = file.describe_incomplete_parts().is_some();
         let replaced_reads = file.plan.replaced_reads().into_iter();
         RunProfile {
-            replaced_reads: replaced_reads.map(|(planned, sent)| (planned.into(), sent.into())).collect(),
+            replaced_reads: replaced_reads
+                .map(|(planned, sent)| (planned.into(), sent.into()))
+                .collect(),
             capacity_limit: file.capacity.as_ref().map(|search| search.limit.clone()),
             has_unsent_load: file.describe_unsent_load().is_some() || has_incomplete_parts,
             has_incomplete_parts,

@@ -202,8 +202,11 @@ impl Section {
         let visibility = percentile_visibility(percentile.quantile(), latency.count);
         let is_rough = visibility == PercentileVisibility::Greyed;
         let (value, bounds) = (latency.at_us[percentile] as f64, latency.bounds_us[percentile]?);
-        (visibility != PercentileVisibility::Hidden)
-            .then_some(FigureValue { value, bounds, is_rough })
+        (visibility != PercentileVisibility::Hidden).then_some(FigureValue {
+            value,
+            bounds,
+            is_rough,
+        })
     }
 }
 

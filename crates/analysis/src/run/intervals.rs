@@ -22,7 +22,7 @@ use super::view::{Measure, OperationKind, PERCENTILES};
 use crate::judgement::Scope;
 
 pub use self::view::{
-    CONFIDENCE_LEVEL, ComparisonIntervals, INTERVAL_QUANTILES, IntervalEstimate,
+    CONFIDENCE_LEVEL, ComparisonIntervals, INTERVAL_QUANTILES, IntervalEstimate, IntervalProblem,
     OperationIntervals, RatioIntervalEstimates, RunIntervalEstimates, interval_quantile_index,
 };
 pub use fwit_stats::sections::MIN_SECONDS_FOR_INTERVAL;

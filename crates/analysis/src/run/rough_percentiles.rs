@@ -1,6 +1,8 @@
 //! The bounds of the percentiles that rest on few samples. A view has no histograms to find them
 //! later.
 
+use std::borrow::Borrow;
+
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::Measure;
 use fwit_run_file::flows::FlowResult;
@@ -56,11 +58,11 @@ impl RoughPercentiles {
     }
 
     /// `histograms` returns the latencies of the successes, and the censored ones.
-    fn add(
+    fn add<H: Borrow<Histogram<u64>>>(
         &mut self,
         (scope, measure): (&Scope, Measure),
         summary: &LatencySummary,
-        histograms: impl FnOnce() -> [Histogram<u64>; 2],
+        histograms: impl FnOnce() -> [H; 2],
     ) {
         let count = summary.count_including_censored();
         let is_rough = |percentile: &Percentile| {
@@ -71,7 +73,7 @@ impl RoughPercentiles {
             return;
         }
         let [successes, censored] = histograms();
-        let value_at = |p| Some(censored_quantiles(&successes, &censored, &[p])?.first()?.value());
+        let value_at = |p| Some(censored_quantiles(successes.borrow(), censored.borrow(), &[p])?.first()?.value());
         self.0.extend(rough.filter_map(|percentile| {
             let bounds_us = Bounds::of_quantile(percentile.quantile(), count, value_at)?;
             Some(RoughPercentile { scope: scope.clone(), measure, percentile, bounds_us })

@@ -407,7 +407,6 @@ fn statistic_of(column: StatColumn) -> Statistic {
 
 #[cfg(test)]
 mod tests {
-    use fwit_plan::plan::{preset_plan, serialization};
     use fwit_quantities::sample::RequestOutcome;
 
     use super::*;
@@ -437,7 +436,7 @@ mod tests {
             (p99.assessment, p99.description.as_str()),
             (ChangeAssessment::Better, "2.0× faster")
         );
-        assert_eq!(throughput.changes[0], None);
+        assert!(throughput.changes[0].is_none());
         let swapped = SingleRuns::new(&[&b, &a], Measure::Cluster);
         assert_eq!(
             find_metric(&swapped, None, "p50").changes[1].as_ref().unwrap().assessment,
@@ -492,7 +491,7 @@ mod tests {
         let mut b = sample_run_view("b", 1.0);
         b.total.outcomes[RequestOutcome::Timeout.index()] = 20;
         let c = SingleRuns::new(&[&a, &b], Measure::Response);
-        let errors = find_metric(&c, None, "errors").changes[1].clone().unwrap();
+        let errors = find_metric(&c, None, "errors").changes[1].as_ref().unwrap();
         assert_eq!(
             (errors.ratio, errors.assessment, errors.description.as_str()),
             (None, ChangeAssessment::Worse, "+0.99 points")

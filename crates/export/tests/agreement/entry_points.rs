@@ -58,7 +58,8 @@ impl Statement {
     fn of_experiment(view: &ExperimentView) -> Self {
         let claims = |improves| {
             let metrics = view.judged.primaries().filter(|it| it.tests.is_relevant_difference());
-            let matching = metrics.map(|it| &it.judged.estimate).filter(|it| it.looks_better() == improves);
+            let matching =
+                metrics.map(|it| &it.judged.estimate).filter(|it| it.looks_better() == improves);
             matching.map(|estimate| (estimate.metric.name.clone(), estimate.ratio)).collect()
         };
         Statement {

@@ -254,3 +254,18 @@ fn a_fault_by_hand_in_one_run_is_a_caveat_and_leaves_the_cause_open() {
     assert_eq!(caveat(&document).unwrap(), "A fault was injected by hand only in “sticky”.");
     assert!(!document.headline.reason.contains("saturated"), "{:?}", document.headline);
 }
+
+#[test]
+fn an_outage_of_the_baseline_alone_comes_before_the_gains_of_the_other_run() {
+    let mut plans = routings(ExampleSettings::default());
+    let outage = SimOutage { node: "n1".into(), at_s: 5.0, back_s: None };
+    let sim = plans[0].cluster.sim.as_mut().unwrap();
+    sim.election.mean_ms = 4_000.0;
+    sim.outages = vec![outage];
+    let mut files = [&plans[0], &plans[1]].map(simulate);
+    let text = "stop n1".to_owned();
+    files[0].faults.push(FaultResult { text, injected: 1, ..FaultResult::default() });
+    let headline = compare_files(&files).headline;
+    assert!(headline.text.starts_with("Only “not sticky” had a"), "{headline:?}");
+    assert!(headline.reason.contains("A fault was injected by hand only in"), "{headline:?}");
+}

@@ -34,7 +34,11 @@ pub(super) struct Recorded {
     live: LiveSnapshot,
 }
 
-fn record(plan: Plan, transport: impl Transport + 'static, clock: &VirtualClock) -> Recorded {
+pub(super) fn record(
+    plan: Plan,
+    transport: impl Transport + 'static,
+    clock: &VirtualClock,
+) -> Recorded {
     let id = plan.name.clone();
     let run = TestRun::new(plan, transport, clock.clone(), id, None, StopHandle::default());
     let live = RefCell::new(LiveSnapshot::default());

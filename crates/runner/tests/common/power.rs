@@ -217,7 +217,9 @@ pub fn run_experiment_case(case: ExperimentCase, seed: u64) -> ExperimentVerdict
         name: m.metric().name.clone(),
         differs: m.tests.verdict.is_difference(),
         is_equivalent: m.tests.verdict == ReportedVerdict::NoRelevantDifference,
-        covers_truth: m.interval_of_ratio().is_none_or(|[low, high]| (low..=high).contains(&truth(&m.metric().name))),
+        covers_truth: m
+            .interval_of_ratio()
+            .is_none_or(|[low, high]| (low..=high).contains(&truth(&m.metric().name))),
     });
     ExperimentVerdicts { metrics: metrics.collect() }
 }

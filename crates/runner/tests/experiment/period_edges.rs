@@ -68,8 +68,11 @@ fn short_period_measures_true_throughput() {
         let rate = all.iter().find(|m| m.metric().name.contains("throughput")).unwrap();
         let [low, high] = rate.interval_of_ratio().unwrap();
         covered += usize::from(low <= 1.0 / 3.0 && 1.0 / 3.0 <= high);
-        let p50 =
-            view.judged.variants[0].exploratory.iter().chain(all).find(|m| m.metric().name.contains("p50"));
+        let p50 = view.judged.variants[0]
+            .exploratory
+            .iter()
+            .chain(all)
+            .find(|m| m.metric().name.contains("p50"));
         let ratio = p50.unwrap().judged.estimate.ratio;
         assert!((ratio - 3.0).abs() < 0.02, "{ratio}");
     }

@@ -531,7 +531,14 @@ fn an_outage_of_the_baseline_is_a_caveat() {
 
     let mut runs = ["a", "b"].map(|id| fwit_analysis::run::sample::sample_run_view(id, 1.0));
     let (from_s, until_s, scope) = (3.0, 7.0, OutageScope::All);
-    runs[0].outages = vec![Outage { from_s, until_s, scope, is_ongoing: false, is_exact: false, uncertainty_s: None }];
+    runs[0].outages = vec![Outage {
+        from_s,
+        until_s,
+        scope,
+        is_ongoing: false,
+        is_exact: false,
+        uncertainty_s: None,
+    }];
     let line = caveat(&runs, Cause::Outages);
     assert!(line.contains("No request succeeded for at least 4 s"), "{line}");
 }

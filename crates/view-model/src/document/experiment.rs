@@ -3,7 +3,7 @@
 mod board;
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
-use fwit_analysis::experiment::format::ReportedVerdict;
+use fwit_analysis::experiment::view::ReportedVerdict;
 use fwit_analysis::experiment::judged::{JudgedVariant, ReportedMetric};
 use fwit_analysis::experiment::view::{ExperimentView, VariantView};
 use fwit_analysis::judgement::caveat::Cause;
@@ -214,7 +214,8 @@ fn statistics_table(
             true => with_method(format_p_value(m.p_corrected), statistical_methods::WESTFALL_YOUNG),
             false => with_method(format_p_value(m.p), statistical_methods::RANDOMIZATION),
         };
-        let equivalence = m.p_equivalence.filter(|_| m.are_p_values_valid).map_or("–".into(), format_p_value);
+        let equivalence =
+            m.p_equivalence.filter(|_| m.are_p_values_valid).map_or("–".into(), format_p_value);
         table_row![
             label_of_metric(reported.metric()),
             baseline,

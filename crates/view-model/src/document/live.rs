@@ -341,8 +341,14 @@ mod tests {
         let headline = |is_ongoing| {
             let mut view = fwit_analysis::run::sample::sample_run_view("a", 1.0);
             let scope = OutageScope::All;
-            view.outages =
-                vec![Outage { from_s: 2.0, until_s: 3.0, scope, is_exact: false, is_ongoing, uncertainty_s: None }];
+            view.outages = vec![Outage {
+                from_s: 2.0,
+                until_s: 3.0,
+                scope,
+                is_exact: false,
+                is_ongoing,
+                uncertainty_s: None,
+            }];
             let live =
                 &LiveSnapshot { view, phase: LiveRunPhase::Measuring, ..LiveSnapshot::default() };
             live_headline(LiveInput {

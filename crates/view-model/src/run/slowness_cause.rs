@@ -130,4 +130,3 @@ fn find_slowness_cause(run: &RunView, kind: OperationKind) -> Option<SlownessCau
         Some(SlownessCause::SlowNodes)
     }
 }
-

@@ -20,8 +20,8 @@ use super::flows::{
     delay_per_pass_us, describe_completed_passes, describe_failed_passes, describe_slowest_step,
 };
 use super::nodes::{Slowness, describe_election_outcome, find_slowness};
-use super::stages::describe_slowdown;
 use super::slowness_cause::SlownessCause;
+use super::stages::describe_slowdown;
 use super::stickiness::GroupFigures;
 use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
 

@@ -38,7 +38,9 @@ pub(super) fn find_cause_of_change<'a>(
         return Some(Finding::SlowClients(run, *cause));
     }
     // Clients don't see the requests that followers pass on, so the leader's load is unknown then.
-    let visible = Vec::from_iter(runs.iter().copied().filter(|run| NodeHandOvers::find(run).forwarded.is_empty()));
+    let visible = Vec::from_iter(
+        runs.iter().copied().filter(|run| NodeHandOvers::find(run).forwarded.is_empty()),
+    );
     let mut pairs = visible.iter().enumerate().flat_map(|(index, first)| {
         visible[index + 1..].iter().map(move |second| Sides::new(*first, *second))
     });
@@ -56,7 +58,8 @@ fn find_other_requests<'a>(
 ) -> Option<Finding<'a>> {
     let is_sent = |op: &str| runs.iter().any(|run| run.file.plan.sends(op));
     let mut replaced = runs.iter().flat_map(|run| run.file.plan.replaced_reads());
-    if let Some((planned, sent)) = replaced.find(|(planned, sent)| is_sent(planned) && is_sent(sent))
+    if let Some((planned, sent)) =
+        replaced.find(|(planned, sent)| is_sent(planned) && is_sent(sent))
     {
         return Some(Finding::ReplacedRead(planned.into(), sent.into()));
     }

@@ -45,7 +45,7 @@ pub(super) fn format_value(phase: &Phase, figure: PhaseFigure) -> String {
         Some(FigureValue { value: per_s, .. }) if figure == PhaseFigure::Throughput => {
             format_three_significant_digits(per_s)
         }
-        Some(FigureValue { value: us, is_rough }) => {
+        Some(FigureValue { value: us, is_rough, .. }) => {
             format!("{}{}", if is_rough { "≈" } else { "" }, format_ms(us))
         }
     }
@@ -301,8 +301,14 @@ mod tests {
     #[test]
     fn an_outage_of_whole_seconds_has_no_decimals() {
         let scope = fwit_analysis::run::view::OutageScope::All;
-        let outage =
-            Outage { from_s: 4.0, until_s: 6.0, scope, is_exact: false, is_ongoing: false, uncertainty_s: None };
+        let outage = Outage {
+            from_s: 4.0,
+            until_s: 6.0,
+            scope,
+            is_exact: false,
+            is_ongoing: false,
+            uncertainty_s: None,
+        };
         assert_eq!(
             outage_tile(&outage).label_and_value(),
             ("Outage in whole seconds".into(), "≥2 s".into())

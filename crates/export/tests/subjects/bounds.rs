@@ -1,0 +1,75 @@
+//! Short stages, inexact outages and rare passes are compared by their bounds.
+
+use fwit_quantities::units::Micros;
+use fwit_test_support::rest_api::RestApi;
+use fwit_view_model::run::verdict::run_verdict;
+
+use super::views::{record, run_with_outage};
+use super::*;
+
+#[test]
+fn a_spike_of_three_seconds_is_a_slowdown() {
+    let stages = [(30, 8), (90, 3), (30, 6)]
+        .map(|(rate, s)| json!({ "duration_s": s, "rate_per_s": rate, "ramp": "step" }));
+    let plan = json!({
+        "url": "http://shop.test",
+        "load": { "model": "open", "clients": 60, "warmup_s": 0, "stages": stages },
+        "steps": [{ "get": "/products" }],
+    });
+    let slowdown_with = |spike_ms: u64| {
+        let api = RestApi::default();
+        let mut count = 0;
+        api.respond_instead(move |_, _| {
+            count += 1;
+            let is_in_spike = (30 * 8..30 * 8 + 90 * 3).contains(&count);
+            Some((200, json!({ "delay_ms": if is_in_spike { spike_ms } else { 20 } })))
+        });
+        let plan = parse_plan(&plan.to_string()).unwrap();
+        let run = build_run_view(&record(plan, api.clone(), &api.clock).file);
+        let slowdown = run.stages.as_ref().unwrap().main_series().unwrap().slowdown;
+        slowdown.map(|it| (it.stage, it.ratio.round(), run_verdict(&run).headline))
+    };
+    let (stage, ratio, headline) = slowdown_with(400).unwrap();
+    assert_eq!((stage, ratio), (1, 20.0), "{headline}");
+    assert_eq!(slowdown_with(22), None);
+}
+
+#[test]
+fn outages_with_short_pauses_of_fwit_are_compared_by_their_bounds() {
+    let has_changed = |paused_s: f64| {
+        let runs = [6, 3].map(|length_s| {
+            let mut file = run_with_outage(length_s).file;
+            let gaps = &mut file.leadership.as_mut().unwrap().gaps;
+            gaps.iter_mut().for_each(|gap| gap.paused_s = Some(paused_s));
+            build_run_view(&file)
+        });
+        assert!(runs.iter().all(|run| !run.outages[0].is_exact));
+        let headline = compare(&runs.each_ref(), BuiltTabs::All).headline.text;
+        headline.contains("the outage lasts at least")
+    };
+    assert!(has_changed(0.1));
+    assert!(!has_changed(2.9));
+}
+
+#[test]
+fn the_flow_that_has_changed_is_the_subject_although_it_has_few_passes() {
+    let runs = [("before", 1_200), ("after", 2_400)].map(|(name, job_ms)| {
+        let api = RestApi::default();
+        for (path, ms) in [("/products", 30), ("/job", job_ms)] {
+            api.state().delays.insert(path.into(), Micros(1_000 * ms));
+        }
+        let plan = json!({
+            "name": name,
+            "url": "http://shop.test",
+            "load": { "warmup_s": 0, "duration_s": 20 },
+            "flows": {
+                "browse": { "clients": 4, "steps": [{ "get": "/products" }] },
+                "export": { "clients": 1, "steps": [{ "get": "/job" }] },
+            },
+        });
+        let plan = parse_plan(&plan.to_string()).unwrap();
+        build_run_view(&record(plan, api.clone(), &api.clock).file)
+    });
+    let headline = compare(&runs.each_ref(), BuiltTabs::All).headline.text;
+    assert!(headline.contains("a pass through “export” takes"), "{headline}");
+}
