@@ -25,11 +25,22 @@ pub fn replace_hash(hash: &str) {
     }
 }
 
-/// Like [`navigate_to_hash`], without a `hashchange` event.
-pub fn push_hash(hash: &str) {
+/// Identifies an entry of the history until its URL is replaced.
+#[derive(Clone, Copy, PartialEq)]
+pub struct EntryMark(f64);
+
+/// Like [`navigate_to_hash`], without a `hashchange` event. Marks the entry that it leaves.
+pub fn push_hash(hash: &str) -> EntryMark {
+    let mark = js_sys::Math::random();
     if let Some(history) = window().and_then(|w| w.history().ok()) {
+        let _ = history.replace_state(&mark.into(), "");
         let _ = history.push_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(hash));
     }
+    EntryMark(mark)
+}
+
+pub fn mark_of_current_entry() -> Option<EntryMark> {
+    window()?.history().ok()?.state().ok()?.as_f64().map(EntryMark)
 }
 
 /// False in a tab that a link has opened.

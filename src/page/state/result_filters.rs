@@ -9,7 +9,8 @@ use fwit_view_model::page::view_state::{EnlargedView, ResultTab, ResultViewState
 use fwit_view_model::run::selection::round_out_to_seconds;
 use leptos::prelude::*;
 
-use super::view_address::ViewAddress;
+use super::navigation::CurrentRoute;
+use super::view_address::{ReturnedBy, ViewAddress, overwrite_entry};
 use crate::browser::listener::EventListener;
 use crate::browser::location;
 
@@ -126,10 +127,29 @@ impl ResultFilters {
                 filters.apply_view_state(state);
             }
         });
-        let _listener = StoredValue::new_local(hash_listener);
+        let route = expect_context::<CurrentRoute>();
+        // It precedes `hashchange`, so no other listener sees the outdated URL.
+        let return_listener = EventListener::on_window("popstate", move |_| {
+            let Some(returned_by) = address.take_return() else { return };
+            if returned_by == ReturnedBy::User {
+                filters.close_details_missing_in_url();
+            }
+            overwrite_entry(&route.get_untracked(), &untrack(|| filters.view_state()));
+        });
+        let _listeners = StoredValue::new_local((hash_listener, return_listener));
         let state = Memo::new(move |_| filters.view_state());
         Effect::new(move |_| address.write(state.get()));
         filters
+    }
+
+    fn close_details_missing_in_url(self) {
+        let state = ResultViewState::from_fragment(&location::location_hash());
+        if state.enlarged.is_none() {
+            self.enlarged.set(None);
+        }
+        if state.selection.seconds.is_none() {
+            self.time_range.set(None);
+        }
     }
 
     /// Returns the current state without tracking it; `None` if the view no longer exists.

@@ -334,3 +334,39 @@ fn a_row_that_a_search_hides_is_not_deleted() {
     fill_field(&browser, "runs-search", "");
     wait(&browser, &format!("{rows}.length === 1 && {rows}[0].innerText === 'keep'"));
 }
+
+#[test]
+fn leaving_a_zoom_or_an_enlarged_chart_keeps_all_other_changes() {
+    let page = PageServer::serve().unwrap();
+    let browser = open_regression(&page, 1280);
+    let enlarge = "document.getElementById('enlarge-1').click();";
+    let zoom = "const field = document.getElementById('filter-from');
+        field.value = 5;
+        field.dispatchEvent(new Event('change', { bubbles: true }));";
+    let escape = "document.activeElement.blur();
+        dispatchEvent(new KeyboardEvent('keydown', { key: 'Escape' }));";
+    let cases = [
+        (enlarge, "chart=", escape, "p95"),
+        (zoom, "at=", "document.querySelector('.reset-zoom').click();", "p99"),
+        (enlarge, "chart=", "history.back();", "p95"),
+        (zoom, "at=", "history.back();", "p99"),
+    ];
+    for (index, (enter, parameter, leave, percentile)) in cases.into_iter().enumerate() {
+        browser.eval(enter, &[]).unwrap();
+        content_with(&browser, parameter);
+        let name = format!("name-{index}");
+        fill_field(&browser, "side-name-1", &name);
+        choose(&browser, percentile);
+        content_with(&browser, &format!("percentile={percentile}"));
+        browser.eval(leave, &[]).unwrap();
+        wait(&browser, &format!("!location.hash.includes('{parameter}')"));
+        let address = format!("#/compare/old,new?percentile={percentile}&names=,{name}");
+        assert_eq!(browser.eval("return location.hash;", &[]).unwrap(), address, "{leave}");
+        wait(&browser, "!document.querySelector('.stage, .is-part')");
+        assert!(text_of(&browser, ".keys").contains(&name));
+    }
+    // Nothing remains of their entries in the history.
+    browser.eval("history.back();", &[]).unwrap();
+    wait(&browser, "!location.hash.startsWith('#/compare')");
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
+}
