@@ -14,7 +14,7 @@ use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::compare::{RunComparison, build_run_comparison, have_different_clocks};
 use fwit_analysis::run::intervals::add_intervals_to_comparison;
 use fwit_analysis::run::operation_aliases::{
-    OperationAliases, suggest_aliases, unmatched_operations,
+    OperationAliases, aliases_for_baseline, suggest_aliases, unmatched_operations,
 };
 use fwit_analysis::run::select::{ComparedPart, RunSelection};
 use fwit_analysis::run::view::{Measure, RunView};
@@ -135,6 +135,7 @@ fn ComparisonLayout(
 ) -> impl IntoView {
     let filters = ResultFilters::synced_with_url();
     provide_context(HiddenSeries(filters.hidden));
+    keep_pairs_with_new_baseline(compared_runs, opened, filters);
     let runs = Signal::derive(move || opened.get().runs);
     let choice = Memo::new(move |_| compared_runs.read().grouping.clone());
     let grouping = Memo::new(move |_| group_runs(&runs.read(), &choice.read()));
@@ -174,6 +175,26 @@ fn ComparisonLayout(
             {move || view! { <ComparisonBody runs=runs.get() styles grouping=grouping.get_untracked() filters /> }}
         </article>
     }
+}
+
+/// Pairs and the filter have the baseline's names of the operations.
+fn keep_pairs_with_new_baseline(
+    compared_runs: Memo<ComparedRuns>,
+    opened: Signal<OpenedRuns>,
+    filters: ResultFilters,
+) {
+    let route = expect_context::<CurrentRoute>();
+    Effect::new(move |_| {
+        let (mut compared, OpenedRuns { ids, runs }) = (compared_runs.get(), opened.get());
+        let Some(baseline) = runs.first().filter(|_| ids == compared.ids()) else { return };
+        let pairs = aliases_for_baseline(&compared.pairs, &baseline.view.op_names());
+        if pairs != compared.pairs {
+            let rename = |op: &mut String| *op = pairs.get(op).unwrap_or(op).clone();
+            filters.ops.update(|ops| ops.iter_mut().for_each(rename));
+            compared.pairs = pairs;
+            route.replace_compared_runs(compared);
+        }
+    });
 }
 
 /// The comparison of these runs. The first one is the baseline, and `grouping` is their first one.

@@ -23,6 +23,20 @@ pub fn applicable_aliases<'a>(
     list
 }
 
+/// The same pairs, named as in a new baseline with these operations.
+pub fn aliases_for_baseline(aliases: &OperationAliases, ops: &[&str]) -> OperationAliases {
+    let own_names = applicable_aliases(aliases, ops);
+    let mut turned = OperationAliases::new();
+    for (from, to) in aliases {
+        match own_names.iter().find(|(_, common)| common == to) {
+            Some((own, _)) if own == from => turned.insert(to.clone(), from.clone()),
+            Some((own, _)) => turned.insert(from.clone(), (*own).into()),
+            None => turned.insert(from.clone(), to.clone()),
+        };
+    }
+    turned
+}
+
 /// Renames the operations in a run's measurements. Its plan stays as it was run.
 pub fn rename_operations(file: &mut RunFile, aliases: &OperationAliases) {
     fn move_key<T>(map: &mut BTreeMap<String, T>, from: &str, to: &str) {
@@ -139,5 +153,15 @@ mod tests {
             vec!["get", "set", "scan"],
         ]);
         assert_eq!(found, BTreeMap::from([("GET /", vec!["get"])]));
+    }
+
+    #[test]
+    fn pairs_take_the_names_of_a_new_baseline() {
+        let aliases = aliases_from(&[("GET /kv", "get"), ("read", "get"), ("PUT /kv", "set")]);
+        assert_eq!(aliases_for_baseline(&aliases, &["get", "set"]), aliases);
+        assert_eq!(
+            aliases_for_baseline(&aliases, &["GET /kv", "set"]),
+            aliases_from(&[("get", "GET /kv"), ("read", "GET /kv"), ("PUT /kv", "set")])
+        );
     }
 }

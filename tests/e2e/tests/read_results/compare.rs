@@ -44,6 +44,12 @@ fn operations_with_different_names_are_paired() {
     let is_persisted =
         format!("!window.old && {paired} && document.getElementById('pair-0').value === 'get'");
     browser.wait_for(&is_persisted, RUN_TIMEOUT).unwrap();
+    // With the other run as the baseline, the pair has that run's name.
+    let swap = "document.querySelector('button[aria-label^=\"Make baseline\"]:enabled').click();";
+    for is_paired in [paired.replace("'get'", "'GET /a,b/get'"), paired.clone()] {
+        browser.eval(swap, &[]).unwrap();
+        browser.wait_for(&is_paired, RUN_TIMEOUT).unwrap();
+    }
     fill_field(&browser, "pair-0", "");
     browser.wait_for(&format!("!({paired})"), RUN_TIMEOUT).unwrap();
 
