@@ -51,6 +51,11 @@ pub fn FilterBar(
         // This button disappears.
         focus::try_focus("main");
     };
+    let describe_suspended_nodes = move || {
+        let nodes = filters.nodes.get();
+        (filters.selection().nodes != nodes)
+            .then(|| format!("A time range has all nodes, not only {}.", nodes.join(", ")))
+    };
     let reset = move |_| {
         filters.clear_selection();
         filters.percentile.set(Percentile::P50);
@@ -69,6 +74,7 @@ pub fn FilterBar(
                 <button type="button" class="button" on:click=reset>"Reset"</button>
             </Popover>
             <button type="button" class="button reset-zoom" hidden=move || filters.time_range.read().is_none() on:click=reset_zoom>"Reset zoom"</button>
+            <span class="hint suspended-filter" role="status">{describe_suspended_nodes}</span>
         </div>
     }
 }

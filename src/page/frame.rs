@@ -244,7 +244,9 @@ fn render_tabs(
     };
     let has_intervals = Memo::new(move |_| document.read().has_intervals());
     let legend = Memo::new(move |_| document.read().legend);
-    let shows_intervals = RwSignal::new(legend.get_untracked() == Legend::Margins);
+    let shows_intervals = Memo::new(move |_| {
+        filters.shows_intervals.get().unwrap_or(legend.get() == Legend::Margins)
+    });
     let part = move |part_tab: ResultTab| {
         let outline = move || {
             let document = document.read();
@@ -265,7 +267,7 @@ fn render_tabs(
             {move || tabs.get().into_iter().map(button).collect_view()}
             <span hidden=move || open.get() != ResultTab::Summary>{move || legend.get().text()}</span>
             <label hidden=move || !has_intervals.get()>
-                <input type="checkbox" prop:checked=shows_intervals on:change:target=move |event| shows_intervals.set(event.target().checked()) />
+                <input type="checkbox" prop:checked=shows_intervals on:change:target=move |event| filters.shows_intervals.set(Some(event.target().checked())) />
                 "Show intervals"
             </label>
         </nav>

@@ -84,7 +84,7 @@ fn TrendFrame(trend: Memo<RunTrend>, query: Memo<TrendQuery>) -> impl IntoView {
     });
     let chosen = Signal::derive(move || Some(usize::from(query.read().by_time)));
     let on_choice = Callback::new(move |index: usize| {
-        route.replace_route(Route::Trend(TrendQuery {
+        route.replace_route_keeping_filters(Route::Trend(TrendQuery {
             by_time: index == 1,
             ..query.get_untracked()
         }));

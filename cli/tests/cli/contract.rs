@@ -292,6 +292,7 @@ const VIEW_PARAMETERS: &[(&str, &[&str])] = &[
     ("op", &["get"]),
     ("node", &["n1"]),
     ("hide", &["p99%40Latency"]),
+    ("intervals", &["on", "off"]),
 ];
 
 #[test]

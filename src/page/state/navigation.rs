@@ -68,7 +68,11 @@ impl CurrentRoute {
 
     /// Changes the runs of the current comparison, or their styles, and keeps its filters.
     pub fn replace_compared_runs(self, runs: ComparedRuns) {
-        let route = Route::Compare(runs);
+        self.replace_route_keeping_filters(Route::Compare(runs));
+    }
+
+    /// Like [`CurrentRoute::replace_route`], for another route of the same view.
+    pub fn replace_route_keeping_filters(self, route: Route) {
         location::replace_hash(&with_current_filters(&route));
         self.0.set(route);
     }

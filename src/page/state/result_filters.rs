@@ -39,6 +39,8 @@ pub struct ResultFilters {
     pub enlarged: RwSignal<Option<EnlargedView>>,
     /// The index of the chosen fault.
     pub fault: RwSignal<Option<usize>>,
+    /// `None` until the user has used the switch.
+    pub shows_intervals: RwSignal<Option<bool>>,
 }
 
 impl ResultFilters {
@@ -57,6 +59,7 @@ impl ResultFilters {
             hidden: RwSignal::new(BTreeMap::new()),
             enlarged: RwSignal::new(None),
             fault: RwSignal::new(None),
+            shows_intervals: RwSignal::new(None),
         }
     }
 
@@ -69,6 +72,7 @@ impl ResultFilters {
             hidden,
             enlarged,
             fault,
+            shows_intervals,
         } = state;
         self.tab.set(tab);
         self.measure.set(measure);
@@ -80,6 +84,7 @@ impl ResultFilters {
         self.hidden.set(hidden);
         self.enlarged.set(enlarged);
         self.fault.set(fault);
+        self.shows_intervals.set(shows_intervals);
     }
 
     /// Returns the state to store in the URL, and tracks it.
@@ -92,6 +97,7 @@ impl ResultFilters {
             hidden: self.hidden.get(),
             enlarged: self.enlarged.get(),
             fault: self.fault.get(),
+            shows_intervals: self.shows_intervals.get(),
         }
     }
 

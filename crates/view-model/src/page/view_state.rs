@@ -48,6 +48,8 @@ pub struct ResultViewState {
     pub enlarged: Option<EnlargedView>,
     /// `fault=2`: the index of the fault whose phases are shown. URLs count from 1.
     pub fault: Option<usize>,
+    /// `intervals=on` or `intervals=off`. Otherwise the kind of result decides.
+    pub shows_intervals: Option<bool>,
 }
 
 /// The chart that takes the place of the whole board.
@@ -92,12 +94,13 @@ impl Default for ResultViewState {
             hidden,
             enlarged: None,
             fault: None,
+            shows_intervals: None,
         }
     }
 }
 
 /// The query parameters that hold the view state.
-const QUERY_PARAMETERS: [&str; 14] = [
+const QUERY_PARAMETERS: [&str; 15] = [
     "show",
     "measure",
     "percentile",
@@ -112,6 +115,7 @@ const QUERY_PARAMETERS: [&str; 14] = [
     "range",
     "zoom",
     "fault",
+    "intervals",
 ];
 
 impl ResultViewState {
@@ -164,6 +168,7 @@ impl ResultViewState {
             hidden,
             enlarged,
             fault: index("fault"),
+            shows_intervals: first("intervals").map(|switch| switch == "on"),
         }
     }
 
@@ -214,6 +219,9 @@ impl ResultViewState {
         if let Some(fault) = self.fault {
             put("fault", &(fault + 1).to_string());
         }
+        if let Some(shows_intervals) = self.shows_intervals {
+            put("intervals", if shows_intervals { "on" } else { "off" });
+        }
         let is_unrelated = |pair: &&str| {
             let name = pair.split('=').next().unwrap_or_default();
             !pair.is_empty() && !QUERY_PARAMETERS.contains(&name)
@@ -240,6 +248,7 @@ mod tests {
                 zoom: Some([-0.5, 17.0]),
             }),
             fault: Some(0),
+            shows_intervals: Some(true),
             tab: ResultTab::Nodes,
             measure: Measure::Response,
             percentile: Percentile::P50,

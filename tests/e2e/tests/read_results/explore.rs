@@ -370,3 +370,32 @@ fn leaving_a_zoom_or_an_enlarged_chart_keeps_all_other_changes() {
     wait(&browser, "!location.hash.startsWith('#/compare')");
     assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
+
+#[test]
+fn no_choice_of_the_view_is_dropped_silently() {
+    let page = PageServer::serve().unwrap();
+    let browser = open_regression(&page, 1280);
+    browser.eval("document.querySelector('.tabs input').click();", &[]).unwrap();
+    let other = Browser::from_pool().unwrap();
+    other.open(&shared_link(&browser)).unwrap();
+    content_with(&other, "compare");
+    assert_eq!(
+        other.eval("return document.querySelector('.tabs input').checked;", &[]).unwrap(),
+        true
+    );
+    click_button(&browser, "Close");
+
+    fill_field(&browser, "filter-node", "n2");
+    content_with(&browser, "node=n2");
+    fill_field(&browser, "filter-from", "5");
+    assert_eq!(text_of(&browser, ".suspended-filter"), "A time range has all nodes, not only n2.");
+    content_with(&browser, "at=");
+    browser.eval("history.back();", &[]).unwrap();
+    wait(&browser, "!location.hash.includes('at=')");
+    content_with(&browser, "node=n2");
+
+    browser.eval("location.hash = '#/trend/old,new?percentile=p99';", &[]).unwrap();
+    choose(&browser, "by date");
+    let address = wait(&browser, "location.hash.includes('by=time') && location.hash");
+    assert_eq!(address, "#/trend/old,new?percentile=p99&by=time");
+}
