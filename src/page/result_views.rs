@@ -2,7 +2,7 @@
 
 use fwit_analysis::grouping::GroupingChoice;
 use fwit_view_model::comparison::json::comparison_json;
-use fwit_view_model::page::route::Route;
+use fwit_view_model::page::route::{Route, route_of_source};
 use leptos::prelude::*;
 
 use super::compare::{CompareView, group_runs};
@@ -14,10 +14,11 @@ use super::published::PublishedView;
 use super::result::{LinkEncodedRunView, RunResultView};
 use super::result_code::ResultCode;
 use super::simulated_example::SimulatedExampleView;
-use super::state::RunLibrary;
+use super::state::{CurrentRoute, RunLibrary};
 use super::trend::TrendView;
 use super::watch::WatchView;
 use super::whole_comparison::compare_with_intervals;
+use crate::browser::location;
 
 pub fn entry_points() -> ResultCode {
     ResultCode {
@@ -36,7 +37,23 @@ async fn compare_as_json(library: RunLibrary, ids: Vec<String>) -> Result<String
     Ok(comparison_json(&comparison, &views, &grouping))
 }
 
+/// Opens the file that the address names, if the library lacks its result.
+fn open_source_if_missing(id: String) {
+    let hash = location::location_hash();
+    let Some(source) = route_of_source(&hash) else { return };
+    let (library, route) = (expect_context::<RunLibrary>(), expect_context::<CurrentRoute>());
+    leptos::task::spawn_local(async move {
+        library.ensure_cards_loaded().await;
+        if !library.contains_id(&id) && location::location_hash() == hash {
+            route.replace_route_keeping_filters(source);
+        }
+    });
+}
+
 fn render_route(route: Route) -> AnyView {
+    if let Route::Result(id) | Route::Experiment(Some(id)) = &route {
+        open_source_if_missing(id.clone());
+    }
     match route {
         Route::Plan(_) => ().into_any(),
         Route::Published => view! { <PublishedView /> }.into_any(),

@@ -40,7 +40,7 @@ pub use self::library_list::{ExportProgress, LibraryListState, matches_search};
 pub use self::navigation::{CurrentRoute, navigate_to, with_current_filters};
 pub use self::notices::{Notice, NoticeKind, NoticeQueue};
 pub use self::plan_form::{BOX_FIELD, BoxStatus, PlanFormState, RowText};
-pub use self::published_urls::{published_url, remember_published_url};
+pub use self::published_urls::{is_shareable_url, published_url, remember_published_url};
 pub use self::result_filters::ResultFilters;
 pub use self::theme::{Theme, ThemeSetting};
 pub use self::view_address::ViewAddress;

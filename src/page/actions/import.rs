@@ -18,7 +18,8 @@ use fwit_view_model::comparison::compared_runs::{ComparedRuns, MAX_COMPARED_RUNS
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::edit::{EditableFields, LibraryEdit};
 use fwit_view_model::library::groups::{add_group, group_by_folder};
-use fwit_view_model::page::route::{PlanPrefill, Route, is_valid_run_id};
+use fwit_view_model::page::route::{PlanPrefill, Route, address_with_source, is_valid_run_id};
+use fwit_view_model::page::view_state::ResultViewState;
 use fwit_worker_protocol::{OpenedItem, OpenedRun};
 use leptos::prelude::*;
 
@@ -28,8 +29,8 @@ use crate::browser::files::InputFile;
 use crate::browser::location;
 use crate::browser::run_store::RunStoreError;
 use crate::page::state::{
-    AmbiguousImportFile, ImportItemResult, LibraryItem, navigate_to, published_url,
-    remember_file_path, remember_published_url, with_current_filters,
+    AmbiguousImportFile, ImportItemResult, LibraryItem, is_shareable_url, navigate_to,
+    published_url, remember_file_path, remember_published_url,
 };
 
 /// Maximum number of attempts to find an unused id, which another tab may take at the same time.
@@ -180,9 +181,19 @@ impl PageActions {
             Route::Compare(runs) => Route::Compare(self.with_published_sources(runs).await),
             other => other,
         };
+        let address = match (&route, links) {
+            (Route::Result(id) | Route::Experiment(Some(id)), [link])
+                if is_shareable_url(link) && self.library.contains_id(id) =>
+            {
+                address_with_source(&route, link)
+            }
+            _ => route.to_string(),
+        };
         // Replaces the history entry, because Back would otherwise import the files again.
         if location::location_hash() == hash {
-            location::replace_hash(&with_current_filters(&route));
+            location::replace_hash(
+                &ResultViewState::from_fragment(&hash).apply_to_fragment(&address),
+            );
             self.route.sync_from_url();
         }
     }

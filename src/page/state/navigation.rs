@@ -71,7 +71,7 @@ impl CurrentRoute {
         self.replace_route_keeping_filters(Route::Compare(runs));
     }
 
-    /// Like [`CurrentRoute::replace_route`], for another route of the same view.
+    /// Like [`CurrentRoute::replace_route`], with the filters of the current URL.
     pub fn replace_route_keeping_filters(self, route: Route) {
         location::replace_hash(&with_current_filters(&route));
         self.0.set(route);

@@ -21,12 +21,21 @@ fn is_served_by_fwit_open(url: &str) -> bool {
         && BaseUrl::parse(&location::page_origin()).is_ok_and(|origin| origin.is_loopback())
 }
 
-/// Ignores URLs that others can't use or should not see: those with a query or user name may
-/// contain credentials, and relative ones last only on a hosted page.
-pub fn remember_published_url(run: &RunFile, url: &str) {
+/// Whether others can use it and may see it. A URL with a query or user name may contain
+/// credentials, and a relative one lasts only on a hosted page.
+fn is_public(url: &str) -> bool {
     let is_absolute = url.starts_with("https://") || url.starts_with("http://");
     let is_hosted_file = !url.contains(':') && document::published_index_url().is_some();
-    if (is_absolute || is_hosted_file) && !url.contains(['?', '@', '#']) {
+    (is_absolute || is_hosted_file) && !url.contains(['?', '@', '#'])
+}
+
+/// Whether [`published_url`] would return it.
+pub fn is_shareable_url(url: &str) -> bool {
+    is_public(url) && !is_served_by_fwit_open(url)
+}
+
+pub fn remember_published_url(run: &RunFile, url: &str) {
+    if is_public(url) {
         prefs::set_preference(&preference_name(run), Some(url));
     }
 }

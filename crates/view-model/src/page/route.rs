@@ -115,6 +115,17 @@ impl fmt::Display for Route {
     }
 }
 
+/// `#/run/ID?from=URL`: the address of a saved result, which also works in a browser that lacks it.
+pub fn address_with_source(route: &Route, url: &str) -> String {
+    format!("{route}?from={}", encode_query_value(url))
+}
+
+/// The route that opens the file which [`address_with_source`] has named.
+pub fn route_of_source(hash: &str) -> Option<Route> {
+    let url = query_values(hash.split_once('?')?.1, "from").pop()?;
+    Some(Route::Open { runs: vec![url], titles: Vec::new() })
+}
+
 const MAX_FILES_PER_LINK: usize = 2_000;
 
 fn parse_known_route(hash: &str) -> Option<Route> {

@@ -193,6 +193,22 @@ fn imports_zip_archive_pasted_text_and_links() {
     assert_eq!(unexpected_console_errors(&browser), Vec::<String>::new());
 }
 
+#[test]
+fn the_address_of_an_opened_file_works_in_another_profile() {
+    let page = PageServer::serve().unwrap();
+    let file = std::fs::read_to_string(fixture_path("oha/get.json")).unwrap();
+    let server = plain_server::serve(move |_| ("200 OK", file.clone()));
+    let mut address = format!("#/open?percentile=p95&run={server}/oha.json");
+    for _profile in 0..2 {
+        let browser = Browser::start_headless_shell().unwrap();
+        browser.open(&page.url(&address)).unwrap();
+        let is_shown = "document.querySelector('.tile')?.innerText.includes('p95')";
+        let hash = browser.wait_for(&format!("{is_shown} && location.hash"), WAIT_TIMEOUT).unwrap();
+        address = hash.as_str().unwrap().into();
+        assert!(address.starts_with("#/run/"), "{address}");
+    }
+}
+
 /// Console errors, except for the one about the missing address.
 fn unexpected_console_errors(browser: &Browser) -> Vec<String> {
     let mut errors = browser.take_console_errors().unwrap();
