@@ -1,16 +1,13 @@
 //! Draws the first screen of a result on one canvas, to be copied as a picture.
 
-use fwit_chart::caption::append_legend;
+use fwit_chart::caption::Caption;
 use fwit_chart::color::ColorName;
-use fwit_chart::readout::LegendEntry;
 use fwit_chart::scene::{ChartSize, Scene};
 use fwit_chart::viewport::Viewport;
-use fwit_view_model::charts::explorer::explore;
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::document::{
-    BoardColumn, ChartPanel, ChartSync, Document, Headline, MetricTile, caveats_line,
+    BoardColumn, ChartPanel, Document, Headline, MetricTile, caveats_line,
 };
-use fwit_view_model::page::view_state::EnlargedView;
 use fwit_view_model::tone::ColorTone;
 use wasm_bindgen::{JsCast as _, JsValue};
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
@@ -35,25 +32,19 @@ struct PlacedColumn {
     chart: Option<Scene>,
 }
 
-fn place_columns(
-    document: &Document,
-    columns: &[Column],
-    painter: &CanvasPainter,
-) -> Vec<PlacedColumn> {
-    let board = Vec::from_iter(columns.iter().map(|column| column.board.clone()));
-    let place = |column: &Column| {
-        let width = column.board.width_in(&board, WIDTH - 2.0 * MARGIN);
+/// All columns of the board, or the enlarged one.
+fn place_columns(document: &Document, painter: &CanvasPainter) -> Vec<PlacedColumn> {
+    let board = document.enlarged.as_ref().map_or(&document.board[..], std::slice::from_ref);
+    let place = |column: &BoardColumn| {
+        let width = column.width_in(board, WIDTH - 2.0 * MARGIN);
         let chart = draw_chart(document, column, width - 2.0 * COLUMN_PADDING, painter);
-        PlacedColumn { tiles: column.board.tiles.clone(), width, chart }
+        PlacedColumn { tiles: column.tiles.clone(), width, chart }
     };
-    columns.iter().map(place).collect()
+    board.iter().map(place).collect()
 }
 
 /// Returns the canvas, which is not part of the page. It has the colours of the result on screen.
-pub fn draw_first_screen(
-    document: &Document,
-    enlarged: Option<EnlargedView>,
-) -> Result<HtmlCanvasElement, JsValue> {
+pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsValue> {
     let page = web_sys::window().and_then(|window| window.document()).ok_or("no document")?;
     let painter =
         CanvasPainter::new(&page.query_selector(".board, .stage")?.ok_or("there is no result")?)?;
@@ -63,14 +54,18 @@ pub fn draw_first_screen(
     let pen = Pen { painter: &painter, context: sheet.context() };
 
     let lines = lay_out_text(&pen, document);
-    let columns = place_columns(document, &list_columns(document, enlarged), &painter);
+    let columns = place_columns(document, &painter);
     let top = lines.last().map_or(COLUMN_PADDING, |line| line.baseline) + COLUMN_PADDING;
     let charts = columns.iter().filter_map(|column| column.chart.as_ref());
     let board_height =
         TILES_HEIGHT + charts.map(|scene| scene.height + LINE_GAP).fold(0.0, f64::max);
 
-    let clusters =
-        enlarged.map_or_else(|| draw_clusters(document, &painter), |_| None).unwrap_or_default();
+    let clusters = document
+        .enlarged
+        .is_none()
+        .then(|| draw_clusters(document, &painter))
+        .flatten()
+        .unwrap_or_default();
     let clusters_top = top + board_height + COLUMN_PADDING;
     let bottom =
         clusters.iter().map(|scene| clusters_top + scene.height).fold(top + board_height, f64::max);
@@ -138,54 +133,28 @@ fn paint_board(
     Ok(())
 }
 
-/// A column of the picture.
-struct Column {
-    board: BoardColumn,
-    /// Those of an enlarged chart.
-    keys: Vec<LegendEntry>,
-    range: Option<[f64; 2]>,
-    zoom: Option<[f64; 2]>,
-}
-
-/// All columns of the board, or the enlarged one.
-fn list_columns(document: &Document, enlarged: Option<EnlargedView>) -> Vec<Column> {
-    let Some((view, column)) =
-        enlarged.and_then(|view| Some((view, document.board.get(view.column)?)))
-    else {
-        let plain = |board: &BoardColumn| Column {
-            board: board.clone(),
-            keys: Vec::new(),
-            range: None,
-            zoom: None,
-        };
-        return document.board.iter().map(plain).collect();
-    };
-    let explored = column.explorer.as_ref().and_then(|explorer| explore(explorer, &view).ok());
-    vec![Column {
-        board: BoardColumn { chart: column.enlarged_panel(explored.as_ref()), ..column.clone() },
-        keys: explored.map(|explored| explored.keys).unwrap_or_default(),
-        zoom: view.zoom,
-        range: view.range.map(|(from, to)| [from, to].map(f64::from)),
-    }]
-}
-
 fn draw_chart(
     document: &Document,
-    column: &Column,
+    column: &BoardColumn,
     width: f64,
     painter: &CanvasPainter,
 ) -> Option<Scene> {
-    let panel = column.board.chart.as_ref()?;
-    let chart = panel.chart.as_ref().ok()?.as_ref()?;
-    let view = Viewport {
-        x_range: if panel.link == ChartSync::Time { document.time_range } else { column.zoom },
-        range: column.range,
-        ..Viewport::default()
-    };
+    let panel = column.chart.as_ref()?;
     let measure = |text: &str, size| painter.measure_text_width(text, size);
+    let Ok(Some(chart)) = &panel.chart else {
+        let mut scene = Scene::new(ChartSize::new(width, 0.0));
+        let notes = vec![panel.note.clone()];
+        Caption { title: String::new(), legend: Vec::new(), notes }.append_to(&mut scene, &measure);
+        return Some(scene);
+    };
+    let view = document.viewport_of(panel, &**chart);
     let mut scene = chart.draw(&view, ChartSize::new(width, panel.height), &measure).scene;
-    let series = chart.legend().into_iter().filter(|_| !chart.has_direct_labels());
-    append_legend(&mut scene, series.chain(column.keys.clone()).collect(), &measure);
+    let mut caption = Caption::new(&**chart, &view, &panel.keys, &panel.note);
+    // Tiles title the small charts.
+    if document.enlarged.is_none() {
+        caption.title.clear();
+    }
+    caption.append_to(&mut scene, &measure);
     Some(scene)
 }
 
@@ -336,10 +305,12 @@ fn write_tile(
     right: f64,
 ) -> Result<f64, JsValue> {
     let name_end = pen.write(STRONG, ColorName::Text, &tile.name, x, top + TILE_NAME_BASELINE)?;
+    let note =
+        if tile.chart_note.is_empty() { String::new() } else { format!(", {}", tile.chart_note) };
     let title_end = pen.write(
         PLAIN,
         ColorName::Muted,
-        &tile.qualifier,
+        &(tile.qualifier.clone() + &note),
         name_end + QUALIFIER_GAP,
         top + TILE_NAME_BASELINE,
     )?;

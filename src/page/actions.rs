@@ -398,9 +398,9 @@ impl PageActions {
         self,
         name: &'static str,
         document: &Document,
+        state: ResultViewState,
         json_files: Vec<String>,
     ) {
-        let state = ResultViewState::from_fragment(&location::location_hash());
         let compared = match self.route.get_untracked() {
             Route::Compare(runs) => Some(runs),
             _ => None,

@@ -309,7 +309,7 @@ pub fn render_chart_panel(
         let on_pick = interaction.open_run.filter(|_| link == ChartSync::Runs);
         let zoom = interaction.zoom.filter(|_| link != ChartSync::Time);
         let on_click = interaction.enlarge;
-        view! { <div><ChartFigure chart height cursor time_range range zoom on_pick on_click /> <p class="hint chart-note">{note}</p></div> }.into_any()
+        view! { <div><ChartFigure chart panel height cursor time_range range zoom on_pick on_click /> <p class="hint chart-note">{note}</p></div> }.into_any()
     };
     (move || shape.get().map(figure)).into_any()
 }

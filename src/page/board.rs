@@ -18,7 +18,7 @@ pub(super) fn pick_button_id(column: usize) -> String {
 }
 
 pub(super) fn column_of(document: Memo<Document>, index: usize) -> Memo<BoardColumn> {
-    memo_without_eq(move || document.read().board.get(index).cloned().unwrap_or_default())
+    memo_without_eq(move || document.read().column(index).cloned().unwrap_or_default())
 }
 
 /// The name of a column's first tile.

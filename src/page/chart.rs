@@ -19,6 +19,7 @@ use fwit_chart::figure::Chart;
 use fwit_chart::legend_symbol;
 use fwit_chart::readout::LegendEntry;
 use fwit_chart::viewport::{ChartInput, Viewport};
+use fwit_view_model::document::ChartPanel;
 use leptos::prelude::*;
 
 use self::input::PlotInput;
@@ -36,6 +37,8 @@ static NEXT_ID: AtomicU32 = AtomicU32::new(0);
 #[component]
 pub fn ChartFigure(
     #[prop(into)] chart: Signal<Arc<dyn Chart>>,
+    /// A saved picture gets its keys and its note.
+    panel: Memo<Option<ChartPanel>>,
     #[prop(into)] height: Signal<String>,
     #[prop(optional_no_strip)] cursor: Option<RwSignal<Option<f64>>>,
     /// Charts with the same signal show the same part of the x axis.
@@ -84,7 +87,7 @@ pub fn ChartFigure(
         >
             <div class="chart-head">
                 <figcaption class="chart-title" id=format!("chart-{id}-title")>{title}</figcaption>
-                {render_tools(state, canvases, zoomed, shows_data)}
+                {render_tools(state, canvases, panel, zoomed, shows_data)}
             </div>
             <p class="chart-sentence" id=format!("chart-{id}-text")>{description}</p>
             {render_plot(id, height, state, input, canvases)}
@@ -104,9 +107,15 @@ pub fn ChartFigure(
 fn render_tools(
     state: FigureState,
     canvases: PlotCanvases,
+    panel: Memo<Option<ChartPanel>>,
     zoomed: Memo<bool>,
     shows_data: RwSignal<bool>,
 ) -> impl IntoView {
+    let export = move |save| {
+        if let Some(panel) = panel.get_untracked() {
+            canvases.export(save, &panel);
+        }
+    };
     let reset_zoom = move || {
         state.apply(ChartInput::Zoom(None));
         // This button disappears, so the focus moves to the chart.
@@ -125,8 +134,8 @@ fn render_tools(
                 </button>
             </Show>
             <DropdownMenu label="Chart options" is_compact=true>
-                <MenuItem label="Save as SVG" on_click=move |_| canvases.export(CanvasPlot::save_svg) />
-                <MenuItem label="Save as PNG" on_click=move |_| canvases.export(CanvasPlot::save_png) />
+                <MenuItem label="Save as SVG" on_click=move |_| export(CanvasPlot::save_svg) />
+                <MenuItem label="Save as PNG" on_click=move |_| export(CanvasPlot::save_png) />
                 <MenuItem label="Show or hide data" on_click=move |_| shows_data.update(|shows| *shows = !*shows) />
             </DropdownMenu>
         </div>

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use fwit_view_model::document::{
     BuiltTabs, Document, Legend, PageControl, Section, SectionLayout, html,
 };
-use fwit_view_model::page::view_state::{EnlargedView, ResultTab};
+use fwit_view_model::page::view_state::ResultTab;
 use leptos::html::Div;
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;
@@ -55,10 +55,10 @@ pub fn render_frame(
         }
     });
     let is_enlarged = Memo::new(move |_| {
-        filters.enlarged.get().is_some_and(|view| view.column < document.read().board.len())
+        filters.enlarged.get().is_some_and(|view| document.read().enlarged_column(&view).is_some())
     });
     let enlarge = Callback::new(move |column| {
-        filters.enlarged.set(Some(EnlargedView { column, ..EnlargedView::default() }));
+        filters.enlarged.set(Some(document.read_untracked().enlarge(column)));
         focus_when_rendered(&pick_button_id(column));
     });
     leave_details_on_escape(filters);

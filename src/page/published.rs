@@ -152,9 +152,8 @@ fn LeadingResult(entries: Vec<PublishedRunEntry>, folder: String) -> impl IntoVi
     let href = StoredValue::new(open_runs_href(&folder, &entries));
     let loaded =
         run_to_completion_resource(move || load_document(library, entries.clone(), folder.clone()));
-    let enlarge = Callback::new(move |column| {
-        let enlarged = Some(EnlargedView { column, ..EnlargedView::default() });
-        let state = ResultViewState { enlarged, ..ResultViewState::default() };
+    let enlarge = Callback::new(move |view| {
+        let state = ResultViewState { enlarged: Some(view), ..ResultViewState::default() };
         navigate_to_hash(&state.apply_to_fragment(&href.read_value()));
     });
     let content = move || match loaded.get() {
@@ -165,18 +164,25 @@ fn LeadingResult(entries: Vec<PublishedRunEntry>, folder: String) -> impl IntoVi
     view! { <article class="frame lead-result">{content}</article> }
 }
 
-fn render_first_screen(document: Document, href: String, enlarge: Callback<usize>) -> AnyView {
+fn render_first_screen(
+    document: Document,
+    href: String,
+    enlarge: Callback<EnlargedView>,
+) -> AnyView {
     let Document { keys, title, facts, mut headline, caveats, .. } = document.clone();
     let interaction =
         DocumentInteraction { cursor: Some(RwSignal::new(None)), ..DocumentInteraction::default() };
     headline.add_reason(caveats_line(&caveats));
+    let document = memo_without_eq(move || document.clone());
+    let enlarge =
+        Callback::new(move |column| enlarge.run(document.read_untracked().enlarge(column)));
     view! {
         <p class="keys" inner_html=html::render_keys_or_title(&keys, &title).into_string()></p>
         <p class="context">{facts.join(" · ")}</p>
         <div class="acts"><a class="button button-main" href=href>"Explore this result"</a></div>
         <h2 class=html::headline_css_class(&headline) inner_html=html::render_headline_text(&headline).into_string()></h2>
         <p class=html::reason_css_class(&headline) inner_html=html::render_reason(&headline).into_string()></p>
-        {render_board(memo_without_eq(move || document.clone()), interaction, enlarge)}
+        {render_board(document, interaction, enlarge)}
     }
     .into_any()
 }

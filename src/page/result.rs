@@ -112,7 +112,6 @@ fn RunUnavailableMessage(message: String) -> impl IntoView {
 #[component]
 fn RunResultBody(run: Arc<OpenedRun>) -> impl IntoView {
     let filters = ResultFilters::synced_with_url();
-    provide_context(filters);
     provide_context(HiddenSeries(filters.hidden));
     let run = StoredValue::new(run);
     let viewer = trace_viewer_url_signal();

@@ -31,6 +31,12 @@ fn whole_document(source: DocumentSource) -> Document {
     untrack(|| source.run(BuiltTabs::All))
 }
 
+/// With the enlarged chart and the hidden series, which the URL has only after a delay.
+fn viewed_document(source: DocumentSource, filters: ResultFilters) -> (Document, ResultViewState) {
+    let state = untrack(|| filters.view_state());
+    (whole_document(source).as_viewed(&state), state)
+}
+
 /// The dialog's state, and the actions of its buttons.
 #[derive(Clone, Copy)]
 struct ShareDialog {
@@ -39,6 +45,7 @@ struct ShareDialog {
     route: CurrentRoute,
     element: NodeRef<leptos::html::Dialog>,
     source: DocumentSource,
+    filters: ResultFilters,
     link: StoredValue<Option<RunLink>>,
     /// `None` while it is being built.
     url: RwSignal<Option<Result<String, String>>>,
@@ -56,6 +63,7 @@ impl ShareDialog {
             route: expect_context(),
             element: NodeRef::new(),
             source,
+            filters: expect_context(),
             link: StoredValue::new(link),
             url: RwSignal::new(None),
             is_summary: RwSignal::new(false),
@@ -105,11 +113,7 @@ impl ShareDialog {
     }
 
     fn copy_picture(self) {
-        let enlarged = match self.link.get_value() {
-            Some(link) => link.filters.enlarged.get_untracked(),
-            None => ResultViewState::from_fragment(&location::location_hash()).enlarged,
-        };
-        let canvas = picture::draw_first_screen(&whole_document(self.source), enlarged);
+        let canvas = picture::draw_first_screen(&viewed_document(self.source, self.filters).0);
         let copied = clipboard::copy_canvas(canvas);
         leptos::task::spawn_local(async move { self.report_copy("picture", copied.await) });
     }
@@ -123,9 +127,9 @@ impl ShareDialog {
     }
 
     fn save_report(self, name: &'static str, files: Option<Callback<(), Vec<String>>>) {
-        let document = whole_document(self.source);
+        let (document, state) = viewed_document(self.source, self.filters);
         let files = files.map(|files| files.run(())).unwrap_or_default();
-        self.actions.save_html_report(name, &document, files);
+        self.actions.save_html_report(name, &document, state, files);
         self.close();
     }
 }
@@ -433,8 +437,11 @@ pub fn SaveDocumentItems(
 ) -> impl IntoView {
     let actions = expect_context::<PageActions>();
     let notices = expect_context::<NoticeQueue>();
-    let save_report =
-        move |_| actions.save_html_report(name, &whole_document(source), files.run(()));
+    let filters = expect_context::<ResultFilters>();
+    let save_report = move |_| {
+        let (document, state) = viewed_document(source, filters);
+        actions.save_html_report(name, &document, state, files.run(()));
+    };
     let save_markdown = move |_| {
         let text = fwit_export::render_markdown_summary(&whole_document(source));
         let name = format!("{name}{}", ExportFormat::Markdown.file_suffix());

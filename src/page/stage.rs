@@ -2,7 +2,7 @@
 
 use fwit_chart::legend_symbol::render_symbol_svg;
 use fwit_chart::readout::LegendEntry;
-use fwit_view_model::charts::explorer::{ExploredChart, explore};
+use fwit_view_model::charts::explorer::ExploredChart;
 use fwit_view_model::document::html::render_tiles;
 use fwit_view_model::document::{BoardColumn, Document};
 use fwit_view_model::page::view_state::EnlargedView;
@@ -33,13 +33,11 @@ pub(super) fn render_stage(
         zoom: None,
         ..enlarged.get().unwrap_or_default()
     });
-    let column = memo_without_eq(move || {
-        document.read().board.get(view.get().column).cloned().unwrap_or_default()
-    });
-    let explored = memo_without_eq(move || {
-        let column = column.read();
-        explore(column.explorer.as_ref().filter(|_| column.has_chart())?, &view.get()).ok()
-    });
+    let shown =
+        Memo::new(move |_| document.read().enlarged_column(&view.get()).unwrap_or_default());
+    let column =
+        memo_without_eq(move || document.read().column(shown.get()).cloned().unwrap_or_default());
+    let explored = memo_without_eq(move || column.read().explored(&view.get()));
     let panel = memo_without_eq(move || column.read().enlarged_panel(explored.read().as_ref()));
     let range = SelectedRange {
         value: Signal::derive(move || {
@@ -57,17 +55,21 @@ pub(super) fn render_stage(
         interaction.time_range.inspect(|time_range| time_range.set(range.value.get_untracked()));
         range.set.run(None);
         // This button is disabled now.
-        try_focus(&pick_button_id(view.get_untracked().column));
+        try_focus(&pick_button_id(shown.get_untracked()));
     };
     let close = move |_| {
         focus_when_rendered(&enlarge_button_id(view.get_untracked().column));
         enlarged.set(None);
     };
     let can_explore = Memo::new(move |_| explored.read().is_some());
-    let children = move |index| render_pick(column_of(document, index), index, enlarged);
+    let picks = move || {
+        let count = document.read().board.len();
+        (0..count).chain(Some(shown.get()).filter(|index| *index >= count))
+    };
+    let children = move |index| render_pick(column_of(document, index), index, shown, enlarged);
     view! {
         <div class="stage">
-            <div class="picks"><For each=move || 0..document.read().board.len() key=|index| *index children /></div>
+            <div class="picks"><For each=picks key=|index| *index children /></div>
             <div class="stage-tools">
                 {move || can_explore.get().then(|| render_switches(explored, enlarged))}
                 <span class="spacer"></span>
@@ -89,8 +91,19 @@ pub(super) fn render_stage(
     .into_any()
 }
 
-fn render_pick(column: Memo<BoardColumn>, index: usize, enlarged: EnlargedSignal) -> impl IntoView {
-    let is_shown = move || enlarged.get().is_some_and(|view| view.column == index);
+fn render_pick(
+    column: Memo<BoardColumn>,
+    index: usize,
+    shown: Memo<usize>,
+    enlarged: EnlargedSignal,
+) -> impl IntoView {
+    let is_shown = move || shown.get() == index;
+    let show = move |_| {
+        let subject = column.read_untracked().subject();
+        change_view(enlarged, |view| {
+            *view = EnlargedView { column: index, subject, is_log: None, zoom: None, ..*view };
+        });
+    };
     view! {
         <div class="pick" class:is-shown=is_shown>
             <div inner_html=move || render_tiles(&column.read().tiles).into_string()></div>
@@ -101,7 +114,7 @@ fn render_pick(column: Memo<BoardColumn>, index: usize, enlarged: EnlargedSignal
                 aria-label=move || format!("Show {}", column.with(column_name))
                 aria-pressed=move || is_shown().to_string()
                 hidden=move || column.read().chart.is_none()
-                on:click=move |_| change_view(enlarged, |view| *view = EnlargedView { column: index, is_log: None, zoom: None, ..*view })
+                on:click=show
             ></button>
         </div>
     }

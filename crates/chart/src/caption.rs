@@ -1,11 +1,13 @@
-//! Adds a legend to a drawn chart, for a picture that is shown outside the page.
+//! What explains a chart in a picture that is shown outside the page.
 
 use crate::color::{ColorName, Fill};
+use crate::figure::Chart;
 use crate::legend::{LegendEntry, LegendSymbol};
 use crate::scene::{
     MarkerShape, MeasureText, PixelPoint, Scene, SceneItem, Stroke, TextAnchor, TextBaseline,
     TextLabel, TextSize,
 };
+use crate::viewport::Viewport;
 
 const LINE_HEIGHT_PX: f64 = 20.0;
 const SYMBOL_WIDTH_PX: f64 = 26.0;
@@ -14,8 +16,63 @@ const LABEL_GAP_PX: f64 = 5.0;
 /// The width of an entry beyond its symbol and its label.
 const ENTRY_GAP_PX: f64 = 20.0;
 
-/// The scene grows downwards.
-pub fn append_legend(scene: &mut Scene, entries: Vec<LegendEntry>, measure: MeasureText<'_>) {
+#[derive(Clone, Debug, PartialEq)]
+pub struct Caption {
+    /// Empty if the picture names the chart in another place.
+    pub title: String,
+    pub legend: Vec<LegendEntry>,
+    pub notes: Vec<String>,
+}
+
+impl Caption {
+    /// `keys` and `note` are those that the page shows beside the chart.
+    pub fn new(chart: &dyn Chart, view: &Viewport, keys: &[LegendEntry], note: &str) -> Caption {
+        let mut legend = if chart.has_direct_labels() { Vec::new() } else { chart.legend() };
+        legend.retain(|entry| entry.series.is_none_or(|series| view.is_series_visible(series)));
+        legend.extend_from_slice(keys);
+        let mut notes = vec![chart.describe_range(view), note.into()];
+        notes.retain(|note| !note.is_empty());
+        Caption { title: chart.title().into(), legend, notes }
+    }
+
+    /// The scene grows downwards.
+    pub fn append_to(self, scene: &mut Scene, measure: MeasureText<'_>) {
+        append_paragraph(scene, &self.title, TextSize::Strong, ColorName::Text, measure);
+        append_legend(scene, self.legend, measure);
+        for note in &self.notes {
+            append_paragraph(scene, note, TextSize::Normal, ColorName::Muted, measure);
+        }
+    }
+}
+
+fn append_paragraph(
+    scene: &mut Scene,
+    text: &str,
+    size: TextSize,
+    color: ColorName,
+    measure: MeasureText<'_>,
+) {
+    let mut lines = Vec::<String>::new();
+    for word in text.split_inclusive(' ') {
+        match lines.last_mut() {
+            Some(line) if measure(&format!("{line}{word}"), size) <= scene.width => *line += word,
+            _ => lines.push(word.into()),
+        }
+    }
+    for text in lines {
+        scene.height += LINE_HEIGHT_PX;
+        scene.items.push(SceneItem::Text(TextLabel {
+            position: PixelPoint::new(0.0, scene.height - LINE_HEIGHT_PX / 2.0),
+            text,
+            anchor: TextAnchor::Start,
+            baseline: TextBaseline::Middle,
+            size,
+            color,
+        }));
+    }
+}
+
+fn append_legend(scene: &mut Scene, entries: Vec<LegendEntry>, measure: MeasureText<'_>) {
     let mut x = scene.width;
     for LegendEntry { label, color, symbol, .. } in entries {
         let width = SYMBOL_WIDTH_PX + measure(&label, TextSize::Normal) + ENTRY_GAP_PX;

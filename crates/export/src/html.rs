@@ -1,12 +1,12 @@
 //! Writes a document as one HTML file: the page without its buttons. It has no scripts and loads
 //! nothing; its Content Security Policy forbids both.
 
+use fwit_chart::caption::Caption;
 use fwit_chart::scene::{ChartSize, estimate_text_width};
-use fwit_chart::viewport::Viewport;
 use fwit_chart::{legend_symbol, svg};
 use fwit_view_model::document::html::{self, UntrustedText, render_paragraph};
 use fwit_view_model::document::{
-    Block, BoardColumn, ChartPanel, ChartSync, Document, DocumentTable, Legend, Section,
+    Block, BoardColumn, ChartPanel, Document, DocumentTable, Legend, MetricTile, Section,
     SectionLayout, html as block_html,
 };
 use fwit_view_model::page::view_state::ResultTab;
@@ -34,7 +34,7 @@ const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; style-src 'unsafe-inl
                       base-uri 'none'; form-action 'none'";
 
 pub fn render_html_report(document: &Document) -> String {
-    let mut renderer = HtmlRenderer { time_range: document.time_range, ..HtmlRenderer::default() };
+    let mut renderer = HtmlRenderer { document, chart_count: 0, width: FULL_CHART_WIDTH_PX };
     let Document { headline, caveats, .. } = document;
     // The line feeds keep the file readable as text.
     let report = html! {
@@ -53,7 +53,7 @@ pub fn render_html_report(document: &Document) -> String {
                             ul { @for (cause, line) in caveats.iter() { li { (html::render_caveat(cause, line)) } } }
                         } "\n"
                     }
-                    (renderer.render_board(&document.board)) "\n"
+                    (renderer.render_board()) "\n"
                     @for sections in document.sections.chunk_by(|a, b| a.tab == b.tab) {
                         div.tabs {
                             h2 { (sections[0].tab.label()) }
@@ -84,17 +84,33 @@ fn render_head(title: &str) -> Markup {
     }
 }
 
-#[derive(Default)]
-struct HtmlRenderer {
+struct HtmlRenderer<'a> {
+    document: &'a Document,
     /// The number of charts so far. It keeps the IDs inside each chart unique in the file.
     chart_count: usize,
-    time_range: Option<[f64; 2]>,
     /// Of the section that is being rendered, CSS pixels.
     width: f64,
 }
 
-impl HtmlRenderer {
-    fn render_board(&mut self, board: &[BoardColumn]) -> Markup {
+impl HtmlRenderer<'_> {
+    /// An enlarged chart follows the tiles, in place of the small charts.
+    fn render_board(&mut self) -> Markup {
+        let Document { board, enlarged, .. } = self.document;
+        let Some(enlarged) = enlarged else { return self.render_columns(board) };
+        let without_chart = |column: &BoardColumn| {
+            let tiles =
+                column.tiles.iter().map(|tile| MetricTile { chart_note: "", ..tile.clone() });
+            BoardColumn { tiles: tiles.collect(), ..BoardColumn::default() }
+        };
+        html! {
+            (self.render_columns(&Vec::from_iter(board.iter().map(without_chart))))
+            @if let Some(panel) = &enlarged.chart {
+                div.enlarged { (self.render_figure(panel, FULL_CHART_WIDTH_PX)) }
+            }
+        }
+    }
+
+    fn render_columns(&mut self, board: &[BoardColumn]) -> Markup {
         html! {
             @if !board.is_empty() {
                 div.board { "\n"
@@ -187,19 +203,19 @@ impl HtmlRenderer {
         self.chart_count += 1;
         let size =
             ChartSize::new(chart.static_width().map_or(width, |own| own.min(width)), panel.height);
-        let x_range = self.time_range.filter(|_| panel.link == ChartSync::Time);
-        let scene = chart
-            .draw(&Viewport { x_range, ..Viewport::default() }, size, &estimate_text_width)
-            .scene;
+        let view = self.document.viewport_of(panel, &**chart);
+        let scene = chart.draw(&view, size, &estimate_text_width).scene;
+        let Caption { title, legend, notes } =
+            Caption::new(&**chart, &view, &panel.keys, &panel.note);
         let id_prefix = format!("c{}", self.chart_count);
         let svg = svg::render_inline(&scene, &id_prefix, &chart.summary_text());
         html! {
             figure {
-                figcaption.chart-title { (UntrustedText(chart.title())) } "\n"
+                figcaption.chart-title { (UntrustedText(&title)) } "\n"
                 div.scroll tabindex="0" { (PreEscaped(svg)) } "\n"
-                @if !chart.has_direct_labels() {
+                @if !legend.is_empty() {
                     ul.parts-legend {
-                        @for key in chart.legend() {
+                        @for key in legend {
                             li {
                                 (PreEscaped(legend_symbol::render_symbol_svg(key.symbol, key.color)))
                                 " " (UntrustedText(&key.label))
@@ -207,7 +223,7 @@ impl HtmlRenderer {
                         }
                     }
                 }
-                (render_paragraph(Some("hint"), &panel.note))
+                @for note in &notes { (render_paragraph(Some("hint"), note)) }
             } "\n"
         }
     }

@@ -13,6 +13,7 @@ mod client_dots;
 mod cluster;
 pub mod comparison;
 mod correctness;
+mod enlarged;
 mod errors;
 pub mod experiment;
 mod filters;
@@ -31,6 +32,8 @@ mod text_layout;
 mod traffic;
 pub mod trend;
 pub mod watch;
+
+use std::collections::BTreeMap;
 
 use fwit_analysis::judgement::sentence::UNCONFIRMED_END;
 
@@ -67,6 +70,12 @@ pub struct Document {
     /// Whether a figure is undecided because of the browser, so that the page offers a remedy.
     pub is_limited_by_browser: bool,
     pub board: Vec<BoardColumn>,
+    /// The usual columns that have given way to those of a finding. One stays while it is enlarged.
+    pub spare_columns: Vec<BoardColumn>,
+    /// Set by [`Document::as_viewed`].
+    pub enlarged: Option<BoardColumn>,
+    /// Their names, by the title of their chart. Set by [`Document::as_viewed`].
+    pub hidden_series: BTreeMap<String, Vec<String>>,
     /// What Markdown and the terminal show in place of the board and the first tab, which they then
     /// move to the details. Empty if the first tab is short enough, or unless all tabs are built.
     pub brief: Vec<Block>,

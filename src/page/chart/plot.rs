@@ -3,11 +3,13 @@
 use std::cell::RefCell;
 use std::sync::Arc;
 
+use fwit_chart::caption::Caption;
 use fwit_chart::figure::{Chart, DrawnChart};
 use fwit_chart::scale::PlotFrame;
 use fwit_chart::scene::{ChartSize, Scene};
 use fwit_chart::svg;
 use fwit_chart::viewport::Viewport;
+use fwit_view_model::document::ChartPanel;
 use fwit_view_model::document::html::render_tooltip;
 use leptos::html;
 use leptos::prelude::*;
@@ -167,8 +169,8 @@ impl CanvasPlot {
     }
 
     /// Saves the picture without its cursor as SVG.
-    pub fn save_svg(&self, signals: FigureSignals) -> Result<(), JsValue> {
-        let scene = self.build_scene(signals).ok_or("the chart has no size yet")?;
+    pub fn save_svg(&self, signals: FigureSignals, caption: Caption) -> Result<(), JsValue> {
+        let scene = self.build_scene(signals, caption).ok_or("the chart has no size yet")?;
         let chart = signals.chart.get_untracked();
         let text = svg::render_document(
             &scene,
@@ -180,8 +182,8 @@ impl CanvasPlot {
     }
 
     /// Saves the picture without its cursor as PNG.
-    pub fn save_png(&self, signals: FigureSignals) -> Result<(), JsValue> {
-        let scene = self.build_scene(signals).ok_or("the chart has no size yet")?;
+    pub fn save_png(&self, signals: FigureSignals, caption: Caption) -> Result<(), JsValue> {
+        let scene = self.build_scene(signals, caption).ok_or("the chart has no size yet")?;
         let document = self.host.owner_document().ok_or("no document")?;
         let canvas: HtmlCanvasElement =
             wasm_bindgen::JsCast::unchecked_into(document.create_element("canvas")?);
@@ -193,17 +195,14 @@ impl CanvasPlot {
         )
     }
 
-    fn build_scene(&self, signals: FigureSignals) -> Option<Scene> {
+    fn build_scene(&self, signals: FigureSignals, caption: Caption) -> Option<Scene> {
         let size = signals.size.get_untracked()?;
         let chart = signals.chart.get_untracked();
         let view = signals.view.get_untracked();
-        Some(
-            chart
-                .draw(&view, ChartSize::new(size.width, size.height), &|text, size| {
-                    self.painter.measure_text_width(text, size)
-                })
-                .scene,
-        )
+        let measure = |text: &str, size| self.painter.measure_text_width(text, size);
+        let mut scene = chart.draw(&view, ChartSize::new(size.width, size.height), &measure).scene;
+        caption.append_to(&mut scene, &measure);
+        Some(scene)
     }
 }
 
@@ -263,9 +262,16 @@ impl PlotCanvases {
         });
     }
 
-    pub(super) fn export(self, save: fn(&CanvasPlot, FigureSignals) -> Result<(), JsValue>) {
-        let result =
-            self.plot.with_value(|plot| plot.as_ref().map(|plot| save(plot, self.signals)));
+    pub(super) fn export(
+        self,
+        save: fn(&CanvasPlot, FigureSignals, Caption) -> Result<(), JsValue>,
+        panel: &ChartPanel,
+    ) {
+        let (chart, view) = (self.signals.chart.get_untracked(), self.signals.view.get_untracked());
+        let caption = Caption::new(&*chart, &view, &panel.keys, &panel.note);
+        let result = self
+            .plot
+            .with_value(|plot| plot.as_ref().map(|plot| save(plot, self.signals, caption)));
         if let Some(Err(error)) = result {
             let reason = describe_js_error(&error);
             self.failure.set(Some(format!("The picture could not be saved: {reason}")));

@@ -121,12 +121,13 @@ impl ResultFilters {
     }
 
     /// Reads the filters from the URL, and keeps the two in sync as long as the calling view
-    /// exists.
+    /// exists. They become a context of that view.
     pub fn synced_with_url() -> ResultFilters {
         let filters = ResultFilters::unset();
         filters.apply_view_state(ResultViewState::from_fragment(&location::location_hash()));
         let address = ViewAddress::new();
         provide_context(address);
+        provide_context(filters);
         let hash_listener = EventListener::on_window("hashchange", move |_| {
             let Some(current) = filters.view_state_untracked() else { return };
             if let Some(state) = address.read_change(&current) {

@@ -23,6 +23,7 @@ use fwit_stats::descriptive::upper_median;
 use fwit_stats::sparse::SparseHistogram;
 
 use super::timeline_marks::FAULT_ROW;
+use crate::page::view_state::ChartSubject;
 
 pub use self::lines::{ExploredChart, explore};
 
@@ -73,6 +74,7 @@ pub(crate) struct GroupMedians {
 
 #[derive(Clone, Debug)]
 pub struct TimeExplorer {
+    pub(crate) subject: ChartSubject,
     pub(crate) title: &'static str,
     pub(crate) quantity: ExploredQuantity,
     pub(crate) sides: Vec<ExploredSide>,

@@ -6,16 +6,18 @@ use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
 use fwit_analysis::run::view::OperationKind;
+use fwit_chart::readout::LegendEntry;
+use fwit_chart::viewport::Viewport;
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::capitalize;
 
 use super::table::DocumentTable;
 use crate::charts::client_groups::DOTS_NOTE;
-use crate::charts::explorer::{ExploredChart, TimeExplorer};
+use crate::charts::explorer::{ExploredChart, TimeExplorer, explore};
 use crate::charts::{ChartWithNote, OptionalChart};
 use crate::comparison::change::{ChangeDescription, format_number, unit_label};
 use crate::comparison::compared_runs::RunStyle;
-use crate::page::view_state::ResultTab;
+use crate::page::view_state::{ChartSubject, EnlargedView, ResultTab};
 use crate::run::latency_breakdown::LatencyBreakdownBar;
 use crate::run::nodes::NodeStatusRow;
 use crate::statistical_methods::StatisticalMethod;
@@ -252,6 +254,10 @@ pub struct ChartPanel {
     pub link: ChartSync,
     /// Where the chart deviates from the filter, or why there is none.
     pub note: String,
+    /// Explain the dashes and bands of an enlarged chart.
+    pub keys: Vec<LegendEntry>,
+    /// The zoom and the selected range of an enlarged chart, for output without a state of its own.
+    pub view: Viewport,
 }
 
 impl std::fmt::Debug for ChartPanel {
@@ -287,7 +293,8 @@ impl ChartPanel {
     ) -> ChartPanel {
         let drawn = chart.iter().flatten().next();
         let height = height + drawn.map_or(0.0, |chart| chart.extra_height());
-        ChartPanel { chart: chart.map_err(|error| error.to_string()), height, link, note }
+        let chart = chart.map_err(|error| error.to_string());
+        ChartPanel { chart, height, link, note, keys: Vec::new(), view: Viewport::default() }
     }
 }
 
@@ -399,12 +406,23 @@ impl BoardColumn {
         self.chart.as_ref().is_some_and(|panel| matches!(panel.chart, Ok(Some(_))))
     }
 
+    /// `None` unless its enlarged chart is one over time.
+    pub fn subject(&self) -> Option<ChartSubject> {
+        self.explorer.as_ref().map(|explorer| explorer.subject)
+    }
+
+    /// The enlarged chart of its data. `None` if that is its own chart.
+    pub fn explored(&self, view: &EnlargedView) -> Option<ExploredChart> {
+        explore(self.explorer.as_ref().filter(|_| self.has_chart())?, view).ok()
+    }
+
     /// Its chart at the height of an enlarged one, or else the `explored` chart of its data.
     pub fn enlarged_panel(&self, explored: Option<&ExploredChart>) -> Option<ChartPanel> {
         let mut panel = self.chart.clone()?;
         if let Some(explored) = explored {
             panel.chart = Ok(Some(explored.chart.clone()));
             panel.link = ChartSync::Time;
+            panel.keys.clone_from(&explored.keys);
         }
         let chart = panel.chart.iter().flatten().next();
         let max_height = chart.and_then(|chart| chart.max_height());

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::view::{Measure, Percentile};
+use fwit_analysis::run::view::{Measure, OperationKind, Percentile};
 use fwit_plan::protocol::encode_query_value;
 
 use super::query::query_values;
@@ -52,11 +52,30 @@ pub struct ResultViewState {
     pub shows_intervals: Option<bool>,
 }
 
+/// What a chart over time shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ChartSubject {
+    /// Of one kind of operations, or of all.
+    Latency(Option<OperationKind>),
+    Throughput,
+    Errors,
+}
+
+const SUBJECT_URL_NAMES: [(&str, ChartSubject); 5] = [
+    ("latency", ChartSubject::Latency(None)),
+    ("reads", ChartSubject::Latency(Some(OperationKind::Read))),
+    ("writes", ChartSubject::Latency(Some(OperationKind::Write))),
+    ("throughput", ChartSubject::Throughput),
+    ("errors", ChartSubject::Errors),
+];
+
 /// The chart that takes the place of the whole board.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct EnlargedView {
     /// `chart=2`: the index of its column. URLs count from 1.
     pub column: usize,
+    /// `of=writes`: it takes precedence, because a filter may give the column to another chart.
+    pub subject: Option<ChartSubject>,
     /// `view=difference`
     pub shows_difference: bool,
     /// `scale=log` or `scale=linear`. Otherwise the values decide.
@@ -100,7 +119,7 @@ impl Default for ResultViewState {
 }
 
 /// The query parameters that hold the view state.
-const QUERY_PARAMETERS: [&str; 15] = [
+const QUERY_PARAMETERS: [&str; 16] = [
     "show",
     "measure",
     "percentile",
@@ -110,6 +129,7 @@ const QUERY_PARAMETERS: [&str; 15] = [
     "node",
     "hide",
     "chart",
+    "of",
     "view",
     "scale",
     "range",
@@ -131,8 +151,11 @@ impl ResultViewState {
             OPERATION_KINDS.into_iter().find(|(_, name)| first("kind").as_deref() == Some(name));
         let seconds = first("at").and_then(|text| parse_range(&text));
         let index = |name: &str| first(name)?.parse::<usize>().ok()?.checked_sub(1);
+        let subject =
+            SUBJECT_URL_NAMES.into_iter().find(|(name, _)| first("of").as_deref() == Some(name));
         let enlarged = index("chart").map(|column| EnlargedView {
             column,
+            subject: subject.map(|(_, subject)| subject),
             shows_difference: first("view").is_some_and(|view| view == "difference"),
             is_log: first("scale").map(|scale| scale == "log"),
             range: first("range").and_then(|text| parse_range(&text)),
@@ -200,9 +223,13 @@ impl ResultViewState {
         for (title, series) in &self.hidden {
             series.iter().for_each(|series| put("hide", &format!("{series}@{title}")));
         }
-        if let Some(EnlargedView { column, shows_difference, is_log, range, zoom }) = self.enlarged
+        if let Some(EnlargedView { column, subject, shows_difference, is_log, range, zoom }) =
+            self.enlarged
         {
             put("chart", &(column + 1).to_string());
+            if let Some((name, _)) = SUBJECT_URL_NAMES.iter().find(|(_, it)| Some(*it) == subject) {
+                put("of", name);
+            }
             if shows_difference {
                 put("view", "difference");
             }
@@ -233,8 +260,6 @@ impl ResultViewState {
 
 #[cfg(test)]
 mod tests {
-    use fwit_analysis::run::view::OperationKind;
-
     use super::*;
 
     #[test]
@@ -242,6 +267,7 @@ mod tests {
         let state = ResultViewState {
             enlarged: Some(EnlargedView {
                 column: 1,
+                subject: Some(ChartSubject::Latency(Some(OperationKind::Write))),
                 shows_difference: true,
                 is_log: Some(false),
                 range: Some((18, 28)),

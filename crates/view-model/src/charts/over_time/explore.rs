@@ -15,6 +15,7 @@ use crate::charts::explorer::{
     ExploredQuantity, ExploredSide, GroupMedians, SideData, TimeExplorer,
 };
 use crate::filter_names::OPERATION_KINDS;
+use crate::page::view_state::ChartSubject;
 
 impl TimeCharts<'_> {
     /// One value for each start of a bucket, NaN where there is no point.
@@ -24,14 +25,19 @@ impl TimeCharts<'_> {
     }
 
     /// `None` if no run has a bucket on the time axis.
-    fn explorer(
-        &self,
-        title: &'static str,
-        quantity: ExploredQuantity,
-        sides: Vec<ExploredSide>,
-    ) -> Option<TimeExplorer> {
+    fn explorer(&self, subject: ChartSubject, sides: Vec<ExploredSide>) -> Option<TimeExplorer> {
+        let tail =
+            if self.percentile == Percentile::P50 { Percentile::P99 } else { self.percentile };
+        let (title, quantity) = match subject {
+            ChartSubject::Latency(kind) => {
+                (latency_title(kind), ExploredQuantity::Latency { tail })
+            }
+            ChartSubject::Throughput => (THROUGHPUT_TITLE, ExploredQuantity::Throughput),
+            ChartSubject::Errors => (ERRORS_TITLE, ExploredQuantity::Errors),
+        };
         let periods = Some(self.periods()).filter(|periods| !periods.is_empty())?;
         Some(TimeExplorer {
+            subject,
             title,
             quantity,
             sides,
@@ -49,7 +55,7 @@ impl TimeCharts<'_> {
     /// Of one kind of operations, or of all, in each run. Repeats are pooled.
     pub fn explore_latency(&self, kind: Option<OperationKind>) -> Option<TimeExplorer> {
         let sides = self.groups().map(|repeats| self.latency_side(repeats, kind));
-        self.latency_explorer(latency_title(kind), sides.collect::<Option<_>>()?)
+        self.latency_explorer(kind, sides.collect::<Option<_>>()?)
     }
 
     /// For one run: its reads and writes, or else all operations.
@@ -72,7 +78,7 @@ impl TimeCharts<'_> {
             sides
                 .push(ExploredSide { label: "all".into(), ..self.latency_side(&self.runs, None)? });
         }
-        self.latency_explorer(latency_title(None), sides)
+        self.latency_explorer(None, sides)
     }
 
     /// The median of the repeats in each period, µs.
@@ -144,33 +150,26 @@ impl TimeCharts<'_> {
 
     fn latency_explorer(
         &self,
-        title: &'static str,
+        kind: Option<OperationKind>,
         sides: Vec<ExploredSide>,
     ) -> Option<TimeExplorer> {
-        let tail =
-            if self.percentile == Percentile::P50 { Percentile::P99 } else { self.percentile };
         let delay_us = self.largest_client_delay_us();
         Some(TimeExplorer {
             delay_us,
             rounding_error: self.runs.iter().map(rounding_error).fold(0.0, f64::max),
-            ..self.explorer(title, ExploredQuantity::Latency { tail }, sides)?
+            ..self.explorer(ChartSubject::Latency(kind), sides)?
         })
     }
 
     pub fn explore_throughput(&self) -> Option<TimeExplorer> {
-        self.rate_explorer(THROUGHPUT_TITLE, ExploredQuantity::Throughput, &self.throughput_lines())
+        self.rate_explorer(ChartSubject::Throughput, &self.throughput_lines())
     }
 
     pub fn explore_errors(&self) -> Option<TimeExplorer> {
-        self.rate_explorer(ERRORS_TITLE, ExploredQuantity::Errors, &self.error_lines())
+        self.rate_explorer(ChartSubject::Errors, &self.error_lines())
     }
 
-    fn rate_explorer(
-        &self,
-        title: &'static str,
-        quantity: ExploredQuantity,
-        lines: &[Line],
-    ) -> Option<TimeExplorer> {
+    fn rate_explorer(&self, subject: ChartSubject, lines: &[Line]) -> Option<TimeExplorer> {
         let side = |line: Line| ExploredSide {
             data: SideData::Rates(self.values_by_period(&line.points)),
             label: line.label,
@@ -179,7 +178,7 @@ impl TimeCharts<'_> {
             is_dashed: line.is_secondary,
             client_medians: Vec::new(),
         };
-        self.explorer(title, quantity, merge_repeats(lines).into_iter().map(side).collect())
+        self.explorer(subject, merge_repeats(lines).into_iter().map(side).collect())
     }
 }
 
