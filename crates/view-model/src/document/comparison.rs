@@ -387,6 +387,7 @@ fn first_screen(compared: &Compared, series: Option<&RunTrend>, caveats: Caveats
     }
     document.keys.clone_from(&compared.figures.styles);
     document.board = board::comparison_board(compared);
+    document.spare_columns = board::spare_columns(compared);
     document.legend = legend_of(table);
     if input.tabs == BuiltTabs::All {
         document.brief = brief_blocks(compared);

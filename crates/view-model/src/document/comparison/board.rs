@@ -6,6 +6,7 @@ use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::color::ColorName;
 
 use super::brief::ranked_groups;
+use super::metrics::board_metrics;
 use super::subject::{name_of_passes, named_tile};
 use super::tabs::{explorer_of, time_chart};
 use super::{BASELINE, Compared, ONLY_ROW, Shape, focused_groups};
@@ -57,6 +58,18 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
         column.with_dots(dots_chart(compared, metric))
     };
     metrics.iter().map(column).collect()
+}
+
+/// The usual charts over time that are not on the board.
+pub(super) fn spare_columns(compared: &Compared) -> Vec<BoardColumn> {
+    let mut metrics = board_metrics(compared.input, compared.figures.table, compared.shape);
+    metrics.retain(|metric| !compared.board_metrics.contains(metric));
+    if metrics.is_empty() || !compared.is_side_by_side() {
+        return Vec::new();
+    }
+    let runs = compared.runs_of_first_row();
+    let charts = compared.input.time_charts(&runs);
+    metrics.iter().map(|metric| time_column(compared, &charts, metric)).collect()
 }
 
 fn dots_chart(compared: &Compared, metric: &Metric) -> Option<ChartWithNote> {
