@@ -64,6 +64,8 @@ pub struct ClientGroups {
     /// The file lacks the homes' own latencies. All clients used one node, so each home has those of all.
     is_assumed: bool,
     has_coarse_tails: bool,
+    /// They are from a link that was made for another selection.
+    has_coarse_medians: bool,
     /// Seconds are selected, but the file has the homes' latencies only for all its seconds together.
     ignores_seconds: bool,
     /// Whether each client sends its reads to several nodes in turn.
@@ -121,7 +123,11 @@ impl ClientGroups {
     /// requests are. Only a run without steady conditions has other groups in each `part`.
     pub(super) fn in_seconds(self, part: ClientGroups) -> ClientGroups {
         match (self.is_steady, part.is_known()) {
-            (true, true) => ClientGroups { homes: part.homes, ..self },
+            (true, true) => ClientGroups {
+                homes: part.homes,
+                has_coarse_medians: part.has_coarse_medians,
+                ..self
+            },
             (true, false) => ClientGroups { ignores_seconds: true, ..self },
             (false, _) => part,
         }
@@ -146,6 +152,7 @@ impl ClientGroups {
             is_assumed: repeats.iter().any(|run| run.is_assumed),
             ignores_seconds: repeats.iter().any(|run| run.ignores_seconds),
             has_coarse_tails: repeats.iter().any(|run| run.has_coarse_tails),
+            has_coarse_medians: repeats.iter().any(|run| run.has_coarse_medians),
             alternates_reads: repeats.iter().all(|run| run.alternates_reads),
             ..ClientGroups::default()
         };
@@ -226,7 +233,17 @@ impl ClientGroups {
     }
 
     pub fn is_approximate(&self, quantile: f64) -> bool {
-        self.is_assumed || self.has_coarse_tails && quantile > 0.5
+        self.is_assumed || self.has_coarse_medians || self.has_coarse_tails && quantile > 0.5
+    }
+
+    pub(super) fn mark_medians_as_coarse(&mut self) {
+        self.has_coarse_medians = true;
+    }
+
+    /// Like [`format_medians_ms`], with ≈ unless its medians are exact.
+    pub fn format_medians_ms(&self, ascending_us: &[f64]) -> String {
+        let mark = if self.is_approximate(0.5) { "≈" } else { "" };
+        format!("{mark}{}", format_medians_ms(ascending_us))
     }
 
     /// Reads if they have groups, or else writes.

@@ -46,6 +46,9 @@ pub(super) fn apply_exact_figures(file: &RunFile, view: &mut RunView) {
         return;
     }
     let of_sender = applicable_shared_view(file).map_or(&[][..], |shared| &shared.latencies);
+    if of_sender.is_empty() {
+        view.client_groups.mark_medians_as_coarse();
+    }
     visit_latencies(file, view, &mut |scope, measure, summary| {
         let exact = of_sender
             .iter()

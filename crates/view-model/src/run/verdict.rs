@@ -6,7 +6,7 @@ use fwit_analysis::judgement::single_run::{
     self, DistantLeader, FailingNode, LatencyCause, LatencyExplanation, LatencyShift, Medians,
     RoundTripShare,
 };
-use fwit_analysis::run::client_groups::{Requests, format_medians_ms};
+use fwit_analysis::run::client_groups::Requests;
 use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::silent_nodes::format_node_names;
 use fwit_analysis::run::view::{NodeRecord, OperationKind, Percentile, RunView};
@@ -201,7 +201,7 @@ fn describe_medians_of_groups(run: &RunView) -> Option<String> {
             Micros(run.summary_of_kind(kind)?.percentile_us_if_enough_samples(Percentile::P50)?)
                 .to_string(),
         ),
-        medians => Some(format!("{} ms", format_medians_ms(medians))),
+        medians => Some(format!("{} ms", run.client_groups.format_medians_ms(medians))),
     };
     Some(match (describe(OperationKind::Read), describe(OperationKind::Write)) {
         (Some(reads), Some(writes)) => format!("Reads take {reads}, writes {writes} (medians)."),

@@ -1,8 +1,12 @@
 //! Compact encodings of a run's seconds, histograms and tables, which keep a link short.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
-use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile, SeriesResolution};
+use fwit_plan::plan::ReadRouting;
+use fwit_run_file::format::{
+    HomeRecord, OperationSecondStats, PerSecondRecord, RunFile, SeriesResolution,
+};
 use fwit_stats::histogram::{new_latency_histogram, recorded_buckets};
 use fwit_stats::sparse::{SparseHistogram, bucket_index};
 use hdrhistogram::Histogram;
@@ -121,6 +125,7 @@ pub(super) fn coarsen_homes(run: &mut RunFile, step: u16, options: &LinkOptions)
         _ => has_unlike_operations(&exact, kind),
     };
     let named_kinds = Vec::from_iter(DIVIDING_KINDS.into_iter().filter(|kind| keeps_names(*kind)));
+    let may_have_peaks = run.plan.read_from.is_some_and(ReadRouting::spreads_reads);
     for home in &mut run.homes {
         for mut latency in std::mem::take(&mut home.latency) {
             if !options.selection.ops.contains(&latency.op) && !named_kinds.contains(&latency.kind)
@@ -129,31 +134,50 @@ pub(super) fn coarsen_homes(run: &mut RunFile, step: u16, options: &LinkOptions)
             }
             home.add_latency(&latency);
         }
-        for latency in home.latency.iter_mut().filter(|it| !options.selection.ops.contains(&it.op))
-        {
-            let requests = match latency.op.as_str() {
-                "" => Requests::Kind(latency.kind),
-                op => Requests::Operation(op),
-            };
-            let samples = exact.chunks(1).map(|home| LatencySample::new(home.iter(), requests));
-            let medians = samples.filter_map(|sample| sample.median_among(exact.len()));
-            let ends = medians
-                .flat_map(|median| [median.low_us, median.high_us])
-                .map(|us| bucket_index(us as u64));
-            let Some((low, high)) = ends.clone().min().zip(ends.max()) else { continue };
-            let coarsen = |index| match index {
-                _ if index < low => merged_bucket(index, step).min(low - 1),
-                _ if index > high => merged_bucket(index, step).max(high + 1),
-                _ => index,
-            };
+        for latency in &mut home.latency {
+            // Peaks are shown in place of a median, and are far from it.
+            if options.selection.ops.contains(&latency.op)
+                || may_have_peaks && latency.kind == OperationKind::Read
+            {
+                continue;
+            }
+            let own = (!latency.op.is_empty()).then_some(Requests::Operation(&latency.op));
+            let including = [Requests::All, Requests::Kind(latency.kind)].into_iter().chain(own);
+            let ranges = Vec::from_iter(including.filter_map(|it| buckets_of_medians(&exact, it)));
+            let coarsen = |index| merged_bucket_outside(&ranges, index, step);
             latency.hist = move_buckets(&latency.hist, &coarsen);
             // Lower bounds below all medians change no figure.
             latency.censored = move_buckets(&latency.censored, &|index| {
-                if index < low { 0 } else { coarsen(index) }
+                if ranges.iter().all(|range| index < *range.start()) { 0 } else { coarsen(index) }
             });
         }
     }
     run.homes != exact
+}
+
+/// From the lowest to the highest median of the homes, with their confidence intervals.
+fn buckets_of_medians(homes: &[HomeRecord], requests: Requests) -> Option<RangeInclusive<u16>> {
+    let mut ends = Vec::new();
+    for home in homes.chunks(1) {
+        let sample = LatencySample::new(home.iter(), requests);
+        ends.extend(sample.quantile_us(0.5));
+        ends.extend(sample.median_among(homes.len()).iter().flat_map(|it| [it.low_us, it.high_us]));
+    }
+    let buckets = ends.iter().map(|us| bucket_index(*us as u64));
+    Some(buckets.clone().min()?..=buckets.max()?)
+}
+
+/// A bucket within one of the `exact` ranges stays, and no other enters or crosses one.
+fn merged_bucket_outside(exact: &[RangeInclusive<u16>], index: u16, step: u16) -> u16 {
+    let mut merged = merged_bucket(index, step);
+    for range in exact {
+        merged = match index {
+            _ if index < *range.start() => merged.min(range.start() - 1),
+            _ if index > *range.end() => merged.max(range.end() + 1),
+            _ => return index,
+        };
+    }
+    merged
 }
 
 /// From this length of merged seconds on, their counts by operation are merged too.

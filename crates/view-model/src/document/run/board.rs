@@ -1,7 +1,7 @@
 //! The board of a run's document.
 
 use fwit_analysis::judgement::Subject;
-use fwit_analysis::run::client_groups::{Requests, format_medians_ms};
+use fwit_analysis::run::client_groups::Requests;
 use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::flows::leading_flow;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
@@ -170,7 +170,7 @@ fn with_group_medians(tile: MetricTile, shown: &ShownRun, requests: Requests) ->
     {
         return tile;
     }
-    MetricTile { value: format_medians_ms(&medians), ..tile }
+    MetricTile { value: shown.selected.client_groups.format_medians_ms(&medians), ..tile }
 }
 
 fn rate_tiles(shown: &ShownRun) -> Vec<MetricTile> {
