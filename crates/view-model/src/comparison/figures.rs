@@ -3,7 +3,6 @@
 use fwit_analysis::judgement::by_clients::ChangedClients;
 use fwit_analysis::judgement::comparison::{Comparison, MetricValue};
 use fwit_analysis::judgement::{JudgedMetric, Metric, ResponseClass, Scope, Statistic};
-use fwit_analysis::run::client_groups::format_medians_ms;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{OperationKind, RunView};
 use fwit_quantities::sides::Sides;
@@ -174,7 +173,7 @@ impl Figures<'_> {
     pub(crate) fn text(&self, row: usize, group: usize, metric: &Metric) -> String {
         let medians = self.group_medians(row, group, metric);
         if medians.len() > 1 {
-            return format_medians_ms(&medians);
+            return self.table.cells[row][group].clients.format_medians_ms(&medians);
         }
         let value = self.value(row, group, metric);
         let errors = self.table.cells[row][group].errors;
