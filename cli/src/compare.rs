@@ -5,7 +5,6 @@ use std::rc::Rc;
 
 use anyhow::{Result, bail, ensure};
 use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
-use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::{
     ComparisonIntervalsJob, PerSecondLatencies, add_intervals_to_comparison,
@@ -49,7 +48,7 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
         render_json(&runs, &grouping)
     } else if flags.csv {
         print_caveats(&runs, &grouping);
-        render_csv(&runs, &grouping)?
+        fwit_export::render_groups_csv(&document_with(&runs, &grouping, BuiltTabs::Figures))?
     } else if flags.markdown {
         fwit_export::render_markdown_summary(&build_document(&runs, &grouping))
     } else {
@@ -81,13 +80,6 @@ fn render_json(runs: &[LoadedRun], grouping: &Grouping) -> String {
     // Without names, the runs are labelled A, B and so on.
     let comparison = compare_with_confidence_intervals(runs, &[]);
     comparison_json(&comparison, &views, grouping) + "\n"
-}
-
-fn render_csv(runs: &[LoadedRun], grouping: &Grouping) -> Result<String> {
-    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
-    let measure = build_run_comparison(&views, &[], Measure::Cluster).measure;
-    let table = Comparison::new(grouping, &views, measure, Percentile::P50, None);
-    Ok(fwit_export::render_groups_csv(&table, "")?)
 }
 
 /// Prints on standard error what a CSV table has no place for: the data that it lacks.
@@ -155,6 +147,10 @@ fn rename_paired_operations(runs: &mut [LoadedRun], names: &[String]) -> Result<
 }
 
 pub fn build_document(runs: &[LoadedRun], grouping: &Grouping) -> Document {
+    document_with(runs, grouping, BuiltTabs::All)
+}
+
+fn document_with(runs: &[LoadedRun], grouping: &Grouping, tabs: BuiltTabs) -> Document {
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
     let names = grouping.run_names(&views);
     let comparison = if grouping.is_by_single_run {
@@ -172,7 +168,7 @@ pub fn build_document(runs: &[LoadedRun], grouping: &Grouping) -> Document {
         selection: &RunSelection::default(),
         percentile: Percentile::P50,
         grouping: Some(grouping),
-        tabs: BuiltTabs::All,
+        tabs,
     })
 }
 

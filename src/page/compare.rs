@@ -10,7 +10,6 @@ use futures_util::future::join_all;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::{MAX_VARIANTS, experiment_from_plans};
 use fwit_analysis::grouping::{GroupRow, Grouping, GroupingChoice};
-use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::compare::{RunComparison, build_run_comparison, have_different_clocks};
 use fwit_analysis::run::intervals::add_intervals_to_comparison;
 use fwit_analysis::run::operation_aliases::{
@@ -22,7 +21,6 @@ use fwit_page_forms::load::LoadDraft;
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource, RunStyle};
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::document::html::render_keys;
-use fwit_view_model::document::label_of_selection;
 use fwit_view_model::document::{BuiltTabs, Cause, Document, PageControl};
 use fwit_view_model::library::groups::describe_incomplete_sweep;
 use fwit_view_model::library::test_runs::number_as_in_test;
@@ -428,28 +426,6 @@ impl ComparisonModel {
         document.facts.extend(pairs.map(|(other, first)| format!("“{other}” counts as “{first}”")));
         document
     }
-
-    /// Tracks everything that the table depends on.
-    fn groups_csv(self) -> Result<String, String> {
-        let mut grouping = self.grouping.get();
-        if grouping.is_by_single_run {
-            grouping.names = grouping.select(&self.names.read());
-        }
-        let runs = self.filtered.runs.read();
-        let runs = grouping.select(&run_views(&runs));
-        let table = Comparison::new(
-            &grouping,
-            &runs,
-            self.measure.get(),
-            self.filters.percentile.get(),
-            None,
-        );
-        let filter = label_of_selection(
-            &self.filtered.selection.read(),
-            &run_views(&self.whole.read_value()),
-        );
-        fwit_export::render_groups_csv(&table, &filter).map_err(|error| error.to_string())
-    }
 }
 
 fn run_views(runs: &OpenedComparisonRuns) -> Vec<&RunView> {
@@ -578,7 +554,10 @@ fn render_actions(
     repeat: RepeatDialog,
 ) -> AnyView {
     let ComparisonModel { whole, choice, grouping, .. } = model;
-    let csv = Callback::new(move |()| untrack(|| model.groups_csv()));
+    let csv = Callback::new(move |()| {
+        let document = untrack(|| model.build_document(BuiltTabs::Figures));
+        fwit_export::render_groups_csv(&document).map_err(|error| error.to_string())
+    });
     let is_row_of_sweep = move || !choice.read().row.is_empty();
     view! {
         <ComparisonActions link source csv>

@@ -16,6 +16,7 @@ mod correctness;
 mod enlarged;
 mod errors;
 pub mod experiment;
+pub mod figure_list;
 mod filters;
 mod flow_table;
 pub mod html;
@@ -89,6 +90,8 @@ pub struct Document {
     /// The part of the time axis that charts over time show, s; `None` for all of it.
     pub time_range: Option<[f64; 2]>,
     pub faults: FaultChoice,
+    /// Only with [`BuiltTabs::Figures`].
+    pub figures: Option<figure_list::FigureList>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -120,6 +123,8 @@ pub enum BuiltTabs {
     All,
     /// Those of this tab, or of the nearest one.
     Only(ResultTab),
+    /// None. A comparison then has nothing but [`Document::figures`].
+    Figures,
 }
 
 impl Document {
@@ -185,6 +190,7 @@ impl Document {
         let built = match built {
             BuiltTabs::All => tabs.clone(),
             BuiltTabs::Only(tab) => vec![tab.nearest_of(&tabs)],
+            BuiltTabs::Figures => Vec::new(),
         };
         for tab in built {
             let sections = build(tab)
