@@ -4,6 +4,7 @@ mod all_metrics;
 mod board;
 mod brief;
 mod client_groups;
+mod listed_figures;
 mod main_table;
 mod metrics;
 mod steps_table;
@@ -180,7 +181,9 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
 }
 
 fn build_document(mut input: ComparisonInput) -> Document {
-    if let Some(grouping) = input.grouping.filter(|grouping| grouping.list.is_some()) {
+    if let Some(grouping) = input.grouping.filter(|grouping| grouping.list.is_some())
+        && input.tabs != BuiltTabs::Figures
+    {
         return list_document(input, grouping);
     }
     if input.are_capacity_searches() {
@@ -196,6 +199,10 @@ fn build_document(mut input: ComparisonInput) -> Document {
     let grouping = input.groups().unwrap_or(&single_runs);
     let table =
         Comparison::new(grouping, input.runs, measure, input.percentile, Some(input.comparison));
+    if input.tabs == BuiltTabs::Figures {
+        let figures = figures_of(input, &table, Shape::from_table(&table));
+        return listed_figures::document_of_figures(input, figures, measure);
+    }
 
     let headline_input = HeadlineInput {
         table: &table,

@@ -8,21 +8,20 @@ use fwit_analysis::run::run_counts::RunCount;
 use fwit_analysis::run::view::Percentile;
 use fwit_quantities::units::format_three_significant_digits;
 
-use super::{Compared, ONLY_ROW};
+use super::{ComparisonInput, ONLY_ROW};
 use crate::comparison::figures::{Figures, error_metric};
 use crate::document::{Block, DocumentTable, TableCell, number_column, text_column};
 use crate::number_format::format_percent;
 
 pub(super) struct AllMetrics<'a> {
-    compared: &'a Compared<'a>,
+    input: ComparisonInput<'a>,
     /// Those of the first screen take precedence, so that a figure has one verdict.
     figures: Figures<'a>,
     metrics: Vec<Metric>,
 }
 
 impl<'a> AllMetrics<'a> {
-    pub fn new(compared: &'a Compared<'a>) -> AllMetrics<'a> {
-        let input = compared.input;
+    pub fn new(input: ComparisonInput<'a>, figures: &Figures<'a>) -> AllMetrics<'a> {
         // Another tool's file may have nothing but means.
         let has_imports = input.runs.iter().any(|run| run.file.source.is_some());
         let mut statistics = vec![Statistic::Throughput];
@@ -36,9 +35,9 @@ impl<'a> AllMetrics<'a> {
         }
 
         let measured = metrics.iter().filter(|metric| !metric.counts_failures()).cloned().collect();
-        let mut figures = compared.figures.clone();
+        let mut figures = figures.clone();
         figures.details.push(Comparison::with_metrics(
-            compared.figures.table.grouping,
+            figures.table.grouping,
             input.runs,
             input.comparison.measure,
             measured,
@@ -46,12 +45,16 @@ impl<'a> AllMetrics<'a> {
         ));
         let groups = 0..figures.styles.len();
         metrics.retain(|it| groups.clone().any(|group| figures.has_value(ONLY_ROW, group, it)));
-        AllMetrics { compared, figures, metrics }
+        AllMetrics { input, figures, metrics }
+    }
+
+    pub fn into_parts(self) -> (Figures<'a>, Vec<Metric>) {
+        (self.figures, self.metrics)
     }
 
     pub fn of_all_operations(&self) -> Block {
         let mut rows = self.rows(|metric| metric.operation().is_none());
-        let runs = self.compared.input.runs;
+        let runs = self.input.runs;
         let redirected = runs.iter().map(|run| {
             let total = &run.total;
             (total.issued > 0)

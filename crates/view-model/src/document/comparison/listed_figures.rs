@@ -31,7 +31,8 @@ pub(super) fn document_of_figures(
         for (row, of_row) in grouping.rows.iter().enumerate() {
             for (group, runs) in of_row.runs.iter().enumerate() {
                 let Some(&first_run) = runs.first() else { continue };
-                let values = Vec::from_iter(dimensions.iter().map(|it| it.values[first_run].clone()));
+                let values =
+                    Vec::from_iter(dimensions.iter().map(|it| it.values[first_run].clone()));
                 listed.extend(metrics.iter().map(|it| figure(&figures, row, group, it, &values)));
             }
         }

@@ -323,7 +323,7 @@ fn collapsed_and_visible_differences(
 fn single_run_sections(compared: &Compared) -> Vec<Section> {
     let input @ ComparisonInput { runs, whole_runs, .. } = compared.input;
     let names = input.names();
-    let metrics = AllMetrics::new(compared);
+    let metrics = AllMetrics::new(input, &compared.figures);
     let [of_all, of_each] = [metrics.of_all_operations(), metrics.of_each_operation()];
     let named_runs = names.iter().cloned().zip(runs.iter().copied());
     let bars = Block::LatencyBreakdown(latency_breakdown::run_breakdown_bars(named_runs));
