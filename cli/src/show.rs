@@ -169,7 +169,7 @@ pub fn write_document(
     chart(sheet);
     for (heading, blocks) in document.text_details() {
         sheet.add_blank_line();
-        sheet.add_paragraph(TerminalTone::Strong, heading);
+        sheet.add_paragraph(TerminalTone::Strong, &heading);
         write_blocks(sheet, &blocks);
     }
     sheet.add_blank_line();
@@ -209,7 +209,7 @@ pub fn write_blocks(sheet: &mut TerminalTextBuilder, blocks: &[Block]) {
                 write_blocks(sheet, &note.reasons);
                 sheet.add_blank_line();
             }
-            Block::Tiles(_) | Block::Nodes(_) | Block::Facts(_) => {
+            Block::Tiles(_) | Block::Nodes(_) | Block::Facts(_) | Block::LatencyBreakdown(_) => {
                 sheet.add_blank_line();
                 for (name, text) in block.to_label_value_pairs() {
                     sheet.add_list_item(" ", TerminalTone::Plain, &format!("{name}: {text}"));
@@ -221,13 +221,7 @@ pub fn write_blocks(sheet: &mut TerminalTextBuilder, blocks: &[Block]) {
                 tables.iter().for_each(|table| write_table(sheet, table));
                 omitted.iter().for_each(|text| sheet.add_paragraph(TerminalTone::Faint, text));
             }
-            Block::Alternatives(_, options) => {
-                // A terminal has no switch, so it shows the default.
-                if let Some((_, blocks)) = options.first() {
-                    write_blocks(sheet, blocks);
-                }
-            }
-            Block::LatencyBreakdown(_)
+            Block::Alternatives(..)
             | Block::Charts(_)
             | Block::Collapsible(..)
             | Block::Control(_) => {}

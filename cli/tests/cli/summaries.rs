@@ -103,3 +103,19 @@ fn one_refusal_has_each_hint_once() {
     assert_eq!((code, log.matches("--rate N").count()), (Some(2), 1), "{log}");
     assert!(log.contains("'errors < 1%'"), "{log}");
 }
+
+#[test]
+fn the_details_have_every_section_with_text() {
+    let folder = TempDir::new().unwrap();
+    run(&folder, "run 'three regions' -z 5s --set subscribers=1 -o run.json");
+    let summary = run(&folder, "show run.json");
+    for line in ["show run.json --details", "convert run.json --to markdown"] {
+        let text = Vec::from_iter(run(&folder, line).split_whitespace()).join(" ");
+        for part in ["to receipt", "Latency by node", "ms, of it", "Environment"] {
+            assert!(text.contains(part) && !summary.contains(part), "{part} in {line}: {text}");
+        }
+        for heading_of_charts in ["Heat map", "Concurrency"] {
+            assert!(!text.contains(heading_of_charts), "{line}: {text}");
+        }
+    }
+}

@@ -125,7 +125,9 @@ impl HtmlRenderer<'_> {
         }
     }
 
-    fn render_section(&mut self, Section { id, heading, layout, blocks, .. }: &Section) -> Markup {
+    fn render_section(&mut self, section: &Section) -> Markup {
+        let Section { id, layout, blocks, .. } = section;
+        let heading = self.document.heading_of(section);
         self.width = match layout {
             SectionLayout::Aside => FULL_CHART_WIDTH_PX / FULL_TO_ASIDE_RATIO,
             _ => FULL_CHART_WIDTH_PX,

@@ -6,6 +6,10 @@ use fwit_view_model::document::{
 };
 use fwit_view_model::tone::ColorTone;
 
+/// GitHub rejects comments of more than 65,536 characters. The rest is for the headings.
+const MAX_COMMENT_BYTES: usize = 60_000;
+const OMITTED_SECTION: &str = "It is too long for a comment. The report has it.\n\n";
+
 /// Renders a document's lead, and its collapsed details.
 pub fn render_markdown_summary(document: &Document) -> String {
     let mut out = format!(
@@ -13,17 +17,32 @@ pub fn render_markdown_summary(document: &Document) -> String {
         escape_markdown(&document.title),
         render_blocks(&document.text_lead())
     );
+    let mut sections = Vec::new();
     for (heading, blocks) in document.text_details() {
-        out += &format!(
-            "<details><summary>{heading}</summary>\n\n{}</details>\n\n",
-            render_blocks(&blocks)
-        );
+        sections.push((heading, render_blocks(&blocks)));
+    }
+    omit_longest_sections(&mut sections, MAX_COMMENT_BYTES.saturating_sub(out.len()));
+    for (heading, text) in sections {
+        out += &format!("<details><summary>{heading}</summary>\n\n{text}</details>\n\n");
     }
     let version = env!("CARGO_PKG_VERSION");
     out + &format!(
         "<sub>{} · written by fwit {version}</sub>\n",
         escape_markdown(&document.byline())
     )
+}
+
+/// Replaces texts until all together have at most `max_bytes`.
+fn omit_longest_sections(sections: &mut [(String, String)], max_bytes: usize) {
+    let mut texts = Vec::from_iter(sections.iter_mut().map(|(_, text)| text));
+    texts.sort_by_key(|text| text.len());
+    let mut total = 0;
+    for text in texts {
+        total += text.len();
+        if total > max_bytes {
+            *text = OMITTED_SECTION.into();
+        }
+    }
 }
 
 fn render_blocks(blocks: &[Block]) -> String {
@@ -63,9 +82,6 @@ fn render_block(block: &Block) -> String {
                 .lines()
                 .map(|line| format!("> {line}").trim_end().to_owned() + "\n")
                 .collect()
-        }
-        Block::Alternatives(_, options) => {
-            options.iter().take(1).map(|option| render_blocks(&option.1)).collect()
         }
         Block::Table(content) => {
             let (tables, omitted) = content.to_text_tables();
@@ -172,5 +188,12 @@ mod tests {
         // A text must not begin a list or become a link.
         assert_eq!(escape_markdown("12. x"), "12\\. x");
         assert_eq!(escape_markdown("see http://a.b www.c.d"), "see http&#58;//a.b www&#46;c.d");
+    }
+
+    #[test]
+    fn only_the_longest_sections_give_way() {
+        let mut sections = [5, 90, 20].map(|bytes| (String::new(), "x".repeat(bytes)));
+        omit_longest_sections(&mut sections, 100);
+        assert_eq!(sections.map(|(_, text)| text == OMITTED_SECTION), [false, true, false]);
     }
 }

@@ -87,6 +87,8 @@ pub struct Document {
     pub sections: Vec<Section>,
     /// Explains the tables of the open tab.
     pub legend: Legend,
+    /// Whether it shows only a part of its runs.
+    pub is_filtered: bool,
     /// The part of the time axis that charts over time show, s; `None` for all of it.
     pub time_range: Option<[f64; 2]>,
     pub faults: FaultChoice,

@@ -323,3 +323,23 @@ fn a_long_link_has_the_exact_tails_of_the_groups_if_they_are_shown() {
     assert_eq!(linked(Percentile::P99), tails_us(&file));
     assert_ne!(linked(Percentile::P50), tails_us(&file));
 }
+
+#[test]
+fn filtered_markdown_has_the_failures_of_the_screen_and_names_what_is_unfiltered() {
+    let file = run_of_shop("a", 40, Some(3)).file;
+    let selection = RunSelection { seconds: Some((4, 6)), ..RunSelection::default() };
+    let (whole, part) = (build_run_view(&file), build_selection_view(&file, &selection));
+    let markdown_of = |selection| {
+        let document = run_document(&whole, RunFilters { selection, ..RunFilters::default() });
+        fwit_export::render_markdown_summary(&document)
+    };
+    let passes_of = |run: &RunView| format!("| {} |", run.file.flows[0].completed);
+    let (filtered, unfiltered) = (markdown_of(Some(&part)), markdown_of(None));
+    let (lead, details) = filtered.split_once("<details>").unwrap();
+    assert!(
+        unfiltered.contains(&passes_of(&whole)) && !unfiltered.contains("· whole run"),
+        "{unfiltered}"
+    );
+    assert!(lead.contains(&passes_of(&part.run)) && !lead.contains(&passes_of(&whole)), "{lead}");
+    assert!(details.contains("Checks and timing · whole run"), "{details}");
+}

@@ -40,14 +40,14 @@ pub enum Block {
     /// Blocks that the reader can expand. Markdown and the terminal omit them.
     Collapsible(String, Vec<Block>),
     /// Named alternatives. The page shows a menu with this label, the HTML report collapses all but
-    /// the first, and Markdown and the terminal show only the first.
+    /// the first, and Markdown and the terminal list them.
     Alternatives(&'static str, Vec<(String, Vec<Block>)>),
     /// Placeholder for an interactive control that only the page renders.
     Control(PageControl),
 }
 
 impl Block {
-    /// Flattens tiles, nodes and facts for renderers that have no layout.
+    /// Flattens tiles, nodes, bars and facts for renderers that have no layout.
     pub fn to_label_value_pairs(&self) -> Vec<(String, String)> {
         let node = |node: &NodeStatusRow| {
             let parts = [node.role, &node.state, &node.requests]
@@ -59,6 +59,9 @@ impl Block {
             Block::Tiles(tiles) => tiles.iter().map(MetricTile::label_and_value).collect(),
             Block::Nodes(nodes) => nodes.iter().map(node).collect(),
             Block::Facts(facts) => facts.clone(),
+            Block::LatencyBreakdown(bars) => {
+                bars.iter().map(|bar| (bar.label.clone(), bar.describe_parts())).collect()
+            }
             _ => Vec::new(),
         }
     }
@@ -329,8 +332,8 @@ pub struct Section {
     pub heading: &'static str,
     pub layout: SectionLayout,
     pub method: Option<StatisticalMethod>,
-    /// Whether Markdown and the terminal have it.
-    pub is_brief: bool,
+    /// Whether Markdown and the terminal have its text.
+    pub is_in_text: bool,
     /// Whether the section shows the whole run even when a part of it is selected.
     pub ignores_selection: bool,
     pub blocks: Vec<Block>,
@@ -349,15 +352,15 @@ pub(super) fn new_section(
         heading,
         layout,
         method: None,
-        is_brief: false,
+        is_in_text: true,
         ignores_selection: false,
         blocks,
     }
 }
 
 impl Section {
-    pub(super) fn in_text_if(self, is_brief: bool) -> Section {
-        Section { is_brief, ..self }
+    pub(super) fn in_text_if(self, is_in_text: bool) -> Section {
+        Section { is_in_text, ..self }
     }
 
     pub(super) fn ignoring_selection(self) -> Section {

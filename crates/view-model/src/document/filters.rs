@@ -57,6 +57,7 @@ impl Document {
             self.facts.push(format!("showing {label}"));
         }
         Document {
+            is_filtered: !selection.is_whole_run(),
             time_range: selection.seconds.map(|(from, to)| [from, to].map(f64::from)),
             ..self
         }

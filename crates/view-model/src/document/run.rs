@@ -154,21 +154,28 @@ fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
     const MAX_ROWS: usize = 10;
     const MAX_CHECKS: usize = 8;
     let run = shown.whole;
-    let search = run.file.capacity.as_ref().filter(|search| !search.steps.is_empty());
+    let is_whole_run = shown.selection.is_whole_run();
+    let search =
+        run.file.capacity.as_ref().filter(|search| !search.steps.is_empty() && is_whole_run);
     let mut table = search.map_or_else(|| operations_table(shown), steps_table);
     table.rows.retain(|row| row.first().is_none_or(|cell| cell.row != RowKind::Child));
     table.max_brief_rows = Some(MAX_ROWS);
-    let has_table = search.is_some() || !has_only_flows(run);
+    let has_table = search.is_some() || !has_only_flows(shown.selected);
     let mut blocks = Vec::from_iter(has_table.then(|| table.into_block()));
-    blocks.splice(0..0, stages::stage_blocks(run));
-    blocks.extend(flow_blocks(run));
-    blocks.extend(part_blocks(run));
+    blocks.extend(flow_blocks(shown.selected));
+    if is_whole_run {
+        blocks.splice(0..0, stages::stage_blocks(run));
+        blocks.extend(part_blocks(run));
+    }
 
     let all = &run.file.checks;
     let (mut listed, unlisted): (Vec<&Check>, Vec<&Check>) = all.iter().partition(|check| {
         check.kind == CheckKind::Threshold || check.status != CheckStatus::Passed
     });
     listed.sort_by_key(|check| std::cmp::Reverse(check.status));
+    if !is_whole_run && !listed.is_empty() {
+        blocks.push(hint_block("Checks of the whole run:"));
+    }
     for check in listed.iter().take(MAX_CHECKS) {
         blocks.push(Block::Check(check.status, checks::describe_check(check)));
     }
@@ -176,7 +183,7 @@ fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
     let has_more = listed.len() > MAX_CHECKS
         || unlisted.iter().any(|check| !check.kind.applies_to_every_run());
     // A search expects some of its steps to fail.
-    if has_more && search.is_none() {
+    if has_more && run.file.capacity.as_ref().is_none_or(|search| search.steps.is_empty()) {
         blocks.push(text_block(checks::summarize_checks(all)));
     }
     blocks
@@ -552,8 +559,7 @@ fn origin_sections(run: &RunView) -> Vec<Section> {
     let missing = unavailable_views(run).into_iter();
     let missing = Block::Facts(missing.map(|(view, reason)| (view.into(), reason)).collect());
     vec![
-        new_section(Folded, "source", "About this file", import_source_blocks(run))
-            .in_text_if(true),
+        new_section(Folded, "source", "About this file", import_source_blocks(run)),
         new_section(Folded, "missing", "What this file can't show", vec![missing]),
         new_section(Folded, "environment", "Environment", vec![environment_block(run)]),
         new_section(Folded, "plan", "Plan", plan_blocks(run)),

@@ -46,7 +46,7 @@ fn slowest_requests_option(
 
     let name = op.unwrap_or("all operations");
     let mut table = DocumentTable::new(format!("Slowest requests of {name}"), headers, rows);
-    table.max_brief_rows = Some(MAX_SLOWEST_ROWS_IN_TEXT);
+    table.max_brief_rows = Some(if op.is_none() { MAX_SLOWEST_ROWS_IN_TEXT } else { 0 });
     (name.to_owned(), vec![table.into_block()])
 }
 

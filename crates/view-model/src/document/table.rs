@@ -18,7 +18,7 @@ pub struct DocumentTable {
     pub headers: Vec<ColumnHeader>,
     pub rows: Vec<Vec<TableCell>>,
     pub total: Option<Vec<TableCell>>,
-    /// Row limit in Markdown and the terminal.
+    /// Row limit in Markdown and the terminal. With 0, they lack the table.
     pub max_brief_rows: Option<usize>,
 }
 
@@ -147,7 +147,7 @@ pub struct ColumnHeader {
     pub is_interval: bool,
     /// Whether only a wide window shows it. Text has no such columns.
     pub is_wide_only: bool,
-    /// Whether the terminal keeps its texts whole, even if the lines get too long.
+    /// Whether the terminal keeps each of its texts on one line, even if that gets too long.
     pub is_never_cut: bool,
     /// A narrow terminal hides the column with the highest value first, and a phone hides all with
     /// a nonzero value. Columns with 0 are always shown.

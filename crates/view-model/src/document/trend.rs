@@ -73,8 +73,7 @@ pub fn trend_document(trend: &RunTrend, percentile: Percentile, built: BuiltTabs
                 "summary",
                 "Runs",
                 vec![runs_table(trend, has_links).into_block()],
-            )
-            .in_text_if(true),
+            ),
         }]
     })
 }

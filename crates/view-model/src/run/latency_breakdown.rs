@@ -56,17 +56,16 @@ impl LatencyBreakdownBar {
 
     /// Describes the bar for screen readers.
     pub(crate) fn accessible_label(&self) -> String {
+        format!("{}: {}", self.label, self.describe_parts())
+    }
+
+    pub(crate) fn describe_parts(&self) -> String {
         let parts: Vec<String> = self
             .segments
             .iter()
             .map(|p| format!("{} {} ms", p.name, format_segment_ms(p.mean_us)))
             .collect();
-        format!(
-            "{}: {} ms, of it {}",
-            self.label,
-            format_segment_ms(self.response_us),
-            parts.join(", ")
-        )
+        format!("{} ms, of it {}", format_segment_ms(self.response_us), parts.join(", "))
     }
 }
 

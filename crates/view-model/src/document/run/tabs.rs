@@ -73,15 +73,14 @@ fn outcome_sections(run: &RunView, filters: RunFilters) -> Vec<Section> {
     let slowest = slowest_request_blocks(run, filters);
     let events_heading = if run.file.plan.has_leader() { "Leader and events" } else { "Events" };
     vec![
-        new_section(Folded, "operations", "By operation", operations).in_text_if(true),
-        new_section(Folded, "correctness", "Correctness", correctness_blocks(run)).in_text_if(true),
-        new_section(errors_layout, "errors", "Errors", errors).in_text_if(has_errors),
-        new_section(Folded, "slowest", "Slowest requests", slowest)
-            .in_text_if(true)
+        new_section(Folded, "operations", "By operation", operations),
+        new_section(Folded, "correctness", "Correctness", correctness_blocks(run))
             .ignoring_selection(),
+        new_section(errors_layout, "errors", "Errors", errors),
+        new_section(Folded, "slowest", "Slowest requests", slowest).ignoring_selection(),
         new_section(Folded, "events", events_heading, correctness::cluster_event_blocks(run))
-            .in_text_if(!run.event_impacts.is_empty()),
-        new_section(Folded, "checks", "Checks and timing", check_blocks(run)).in_text_if(true),
+            .ignoring_selection(),
+        new_section(Folded, "checks", "Checks and timing", check_blocks(run)).ignoring_selection(),
     ]
 }
 
@@ -95,8 +94,9 @@ fn measurement_sections(shown: &ShownRun) -> Vec<Section> {
         new_section(Folded, "parts", "Where the time goes", parts),
         new_section(Folded, "bytes", "Bytes sent and received", bytes).ignoring_selection(),
         new_section(Folded, "time", "Concurrency", vec![concurrency]).ignoring_selection(),
-        new_section(Folded, "subscribers", "Subscribers", subscriber_blocks(run)),
-        new_section(Folded, "browsers", "Browsers", browser_blocks(run)),
+        new_section(Folded, "subscribers", "Subscribers", subscriber_blocks(run))
+            .ignoring_selection(),
+        new_section(Folded, "browsers", "Browsers", browser_blocks(run)).ignoring_selection(),
     ]
 }
 
@@ -171,11 +171,9 @@ pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
     let others = [
         new_section(Main, "entities", "Clients", vec![clients_block(&[whole], styles, selection)]),
         new_section(Main, "struggling-clients", CLIENTS_HEADING, struggling_client_blocks(whole))
-            .in_text_if(true)
             .ignoring_selection(),
         new_section(Main, "vitals", "Reported by the nodes", vec![server_metrics]),
         new_section(Folded, "node-states", "Nodes", node_status_blocks(whole, false))
-            .in_text_if(true)
             .ignoring_selection(),
         new_section(Folded, "nodes-asked", "Latency by node", by_node).ignoring_selection(),
         new_section(Folded, "camps", "Latency groups", latency_groups::run_group_blocks(whole))
@@ -296,6 +294,7 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun, built: BuiltTabs) 
     if selection.is_whole_run() {
         blocks.extend(part_blocks(whole));
     }
+    // Text has the other tables in its lead, or by operation.
     let is_in_text = !selected.faults.is_empty()
         || whole.file.faults.iter().any(|fault| fault.rolling.is_some());
     let main =
