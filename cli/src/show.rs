@@ -22,7 +22,6 @@ use crate::gate::{experiment_json_fields, run_json_fields, with_checks};
 use crate::skipped_files::{is_unrelated, report_skipped_files};
 use crate::terminal::{
     self, TerminalCell, TerminalColumn, TerminalTable, TerminalTextBuilder, TerminalTone,
-    truncate_distinctly,
 };
 
 /// Prints files, one after the other, and then the runs whose parts they are.
@@ -147,8 +146,6 @@ pub fn write_experiment(sheet: &mut TerminalTextBuilder, view: &ExperimentView, 
     );
 }
 
-const MAX_HEADER_CHARS: usize = 16;
-
 /// `chart` adds what the details show in place of the main chart.
 pub fn write_document(
     sheet: &mut TerminalTextBuilder,
@@ -253,8 +250,7 @@ fn write_check(sheet: &mut TerminalTextBuilder, status: CheckStatus, text: &str)
 fn write_table(sheet: &mut TerminalTextBuilder, content: &document::DocumentTable) {
     let columns = content.headers.iter().map(|head| {
         if head.is_number {
-            let all = content.headers.iter().map(|other| other.text.as_str());
-            TerminalColumn::right_aligned(&truncate_distinctly(&head.text, all, MAX_HEADER_CHARS))
+            TerminalColumn::right_aligned(&head.text)
         } else {
             TerminalColumn::left_aligned(&head.text)
         }

@@ -131,6 +131,12 @@ const COLUMN_GAP: usize = 2;
 const MIN_TRUNCATED_WIDTH: usize = 8;
 /// A column of this width wraps its texts instead, because an error message ends with its cause.
 const MIN_WRAPPED_WIDTH: usize = 40;
+/// A longer header of numbers takes several lines, unless they are as wide.
+const MAX_HEADER_WIDTH: usize = 16;
+/// A row's name wraps between its words, unless one is longer than this.
+const MAX_WHOLE_WORD_WIDTH: usize = 20;
+/// Tells the further lines of a row's name from the next row.
+const NAME_INDENT: &str = "  ";
 
 #[derive(Clone, Debug)]
 pub struct TerminalColumn {
@@ -201,7 +207,7 @@ struct VisibleColumn<'a> {
 }
 
 /// A text table, as wide as its content. If the terminal is narrower, the least important columns
-/// are hidden.
+/// are hidden. Headers and the first column name the figures, so they wrap, and are never cut.
 #[derive(Clone, Debug)]
 pub struct TerminalTable {
     columns: Vec<TerminalColumn>,
@@ -222,18 +228,47 @@ impl TerminalTable {
     fn render_lines(&self, width: usize) -> Vec<String> {
         let mut visible = self.columns_at_full_width();
         hide_columns_to_fit(&mut visible, width);
-        narrow_widest_text_column(&mut visible, width);
+        self.narrow_widest_text_column(&mut visible, width);
 
         let mut rows = Vec::new();
         if self.columns.iter().any(|column| !column.header.is_empty()) {
-            let header =
-                |column: &TerminalColumn| TerminalCell::new(&column.header, TerminalTone::Faint);
-            rows.extend(wrap_row(&Vec::from_iter(self.columns.iter().map(header)), &visible));
+            rows.extend(self.header_rows(&visible));
         }
         for row in &self.rows {
             rows.extend(wrap_row(row, &visible));
         }
         rows.iter().map(|row| self.render_row(row, &visible)).collect()
+    }
+
+    /// One row per line. All headers end on the last one.
+    fn header_rows(&self, visible: &[VisibleColumn<'_>]) -> Vec<Vec<TerminalCell>> {
+        let empty = vec![TerminalCell::default(); self.columns.len()];
+        let mut rows = Vec::new();
+        for &VisibleColumn { index, column, width } in visible {
+            let lines = textwrap::wrap(&column.header, width);
+            rows.resize(rows.len().max(lines.len()), empty.clone());
+            for (cells, line) in rows.iter_mut().zip(lines.iter().rev()) {
+                cells[index] = TerminalCell::new(line, TerminalTone::Faint);
+            }
+        }
+        rows.reverse();
+        rows
+    }
+
+    /// Takes what the table exceeds `width` by from a single column.
+    fn narrow_widest_text_column(&self, visible: &mut [VisibleColumn<'_>], width: usize) {
+        let excess = total_width(visible).saturating_sub(width);
+        let text_columns = visible
+            .iter_mut()
+            .filter(|shown| shown.column.is_left_aligned && !shown.column.has_whole_texts);
+        let Some(widest) = text_columns.max_by_key(|shown| shown.width) else { return };
+        let mut min_width = MIN_TRUNCATED_WIDTH;
+        if widest.index == 0 {
+            let words = self.texts_of_column(0).flat_map(|name| name.split(' '));
+            let longest = words.map(display_width).max().unwrap_or(0).min(MAX_WHOLE_WORD_WIDTH);
+            min_width = min_width.max(NAME_INDENT.len() + longest);
+        }
+        widest.width = widest.width.saturating_sub(excess).max(min_width.min(widest.width));
     }
 
     fn texts_of_column(&self, index: usize) -> impl Iterator<Item = &str> {
@@ -244,7 +279,10 @@ impl TerminalTable {
         let mut visible = Vec::new();
         for (index, column) in self.columns.iter().enumerate() {
             let widest_cell = self.texts_of_column(index).map(display_width).max().unwrap_or(0);
-            let width = widest_cell.max(display_width(&column.header));
+            let whole_width = display_width(&column.header);
+            let max_width = if column.is_left_aligned { whole_width } else { MAX_HEADER_WIDTH };
+            let header = textwrap::wrap(&column.header, max_width.max(widest_cell));
+            let width = header.iter().map(|line| display_width(line)).fold(widest_cell, usize::max);
             visible.push(VisibleColumn { index, column, width });
         }
         visible
@@ -284,26 +322,17 @@ fn hide_columns_to_fit(visible: &mut Vec<VisibleColumn<'_>>, width: usize) {
     }
 }
 
-/// Takes what the table exceeds `width` by from a single column.
-fn narrow_widest_text_column(visible: &mut [VisibleColumn<'_>], width: usize) {
-    let excess = total_width(visible).saturating_sub(width);
-    let text_columns = visible
-        .iter_mut()
-        .filter(|shown| shown.column.is_left_aligned && !shown.column.has_whole_texts);
-    if let Some(widest) = text_columns.max_by_key(|shown| shown.width) {
-        let min_width = MIN_TRUNCATED_WIDTH.min(widest.width);
-        widest.width = widest.width.saturating_sub(excess).max(min_width);
-    }
-}
-
 /// Splits a row into one row per line.
 fn wrap_row(row: &[TerminalCell], visible: &[VisibleColumn<'_>]) -> Vec<Vec<TerminalCell>> {
     let mut rows = vec![row.to_vec()];
     for &VisibleColumn { index, width, .. } in
-        visible.iter().filter(|shown| shown.width >= MIN_WRAPPED_WIDTH)
+        visible.iter().filter(|shown| shown.index == 0 || shown.width >= MIN_WRAPPED_WIDTH)
     {
-        let Some(cell) = row.get(index) else { continue };
-        let lines = textwrap::wrap(&cell.text, width);
+        let Some(cell) = row.get(index).filter(|cell| display_width(&cell.text) > width) else {
+            continue;
+        };
+        let indent = if index == 0 { NAME_INDENT } else { "" };
+        let lines = textwrap::wrap(&cell.text, Options::new(width).subsequent_indent(indent));
         rows.resize(rows.len().max(lines.len()), vec![TerminalCell::default(); row.len()]);
         for (cells, line) in rows.iter_mut().zip(lines) {
             cells[index] = TerminalCell::new(&line, cell.tone);
@@ -340,11 +369,7 @@ pub fn truncate_to_width(text: &str, width: usize) -> String {
 
 /// Truncates one of several texts. If another one would then look the same, the text that they
 /// share is removed from its beginning.
-pub fn truncate_distinctly<'a>(
-    text: &str,
-    all: impl Iterator<Item = &'a str>,
-    width: usize,
-) -> String {
+fn truncate_distinctly<'a>(text: &str, all: impl Iterator<Item = &'a str>, width: usize) -> String {
     let short = truncate_to_width(text, width);
     if short == text {
         return short;
@@ -444,7 +469,30 @@ mod tests {
         };
         assert_eq!(plain(30)[1], "a_long_operation   1.5  300");
         assert_eq!(plain(24)[1], "a_long_operation   1.5");
-        assert_eq!(plain(16)[1], "a_long_op…   1.5");
+        assert_eq!(plain(16)[1], "a_long_operation   1.5");
+    }
+
+    #[test]
+    fn names_of_rows_and_columns_wrap() {
+        let mut table = TerminalTable::new(vec![
+            TerminalColumn::left_aligned("Metric"),
+            TerminalColumn::right_aligned("requests/s after the fault"),
+        ]);
+        table.add_row(vec!["write p50, began on the leader".into(), "1".into()]);
+        table.add_row(vec!["write p50, began on followers".into(), "2".into()]);
+        let lines = table.render_lines(34);
+        let plain = lines.iter().map(|line| anstream::adapter::strip_str(line).to_string());
+        assert_eq!(
+            Vec::from_iter(plain),
+            [
+                "                  requests/s after",
+                "Metric                   the fault",
+                "write p50, began                 1",
+                "  on the leader",
+                "write p50, began                 2",
+                "  on followers",
+            ]
+        );
     }
 
     #[test]
