@@ -51,7 +51,12 @@ pub fn list_fault_phases(file: &RunFile, selection: &RunSelection) -> Vec<FaultP
     let end_s = end_of_complete_seconds(file).min(selected_to_s);
     let ops = selection.selected_operations(file);
     let phase = |from_s: u32, to_s: u32| {
-        Phase::new(file, ops.as_deref(), from_s.max(start_s), to_s.min(end_s))
+        let mut phase = Phase::new(file, ops.as_deref(), from_s.max(start_s), to_s.min(end_s))?;
+        // The run's errors include the requests that failed after its last whole second.
+        if phase.to_s == end_s && selection.seconds.is_none() {
+            phase.total.errors += Section::new(file, ops.as_deref(), end_s, u32::MAX).errors;
+        }
+        Some(phase)
     };
     let spans = list_fault_spans(file);
     let phases_of = |(index, span): (usize, &FaultSpan)| {

@@ -54,7 +54,8 @@ pub struct Outage {
     pub scope: OutageScope,
     /// Whether it lasts until the end of the run, or of its seconds so far.
     pub is_ongoing: bool,
-    /// If not, only its whole seconds are known, or pauses of fwit were subtracted.
+    /// If not, only its whole seconds are known, pauses of fwit were subtracted, or the end cut it
+    /// off.
     pub is_exact: bool,
 }
 
@@ -130,8 +131,10 @@ pub fn find_outages_in(file: &RunFile, seconds: &[SecondActivity]) -> Vec<Outage
     );
 
     let mut outages = Vec::new();
-    for gap in write_gaps_of_cluster(file).iter().filter(|gap| gap.until_s > file.window.warmup_s) {
-        let of_writes = outage(gap.from_s, gap.until_s, OutageScope::Writes, !gap.is_lower_bound);
+    for gap in shown_write_gaps(file).iter().filter(|gap| gap.until_s > file.window.warmup_s) {
+        let mut of_writes =
+            outage(gap.from_s, gap.until_s, OutageScope::Writes, !gap.is_lower_bound);
+        of_writes.is_ongoing |= is_cut_off(gap, file);
         let is_of_all = of_all.iter().any(|silence| silence.overlaps(&of_writes));
         outages.push(if is_of_all {
             Outage { scope: OutageScope::All, ..of_writes }
@@ -187,6 +190,22 @@ fn has_continuous_demand(file: &RunFile) -> bool {
 pub(super) fn write_gaps_of_cluster(file: &RunFile) -> Vec<WriteGap> {
     let gaps = file.leadership.iter().flat_map(|leadership| &leadership.gaps);
     gaps.filter_map(without_own_pauses).collect()
+}
+
+/// Like [`write_gaps_of_cluster`]. A gap that the end cut off is a lower bound.
+pub(super) fn shown_write_gaps(file: &RunFile) -> Vec<WriteGap> {
+    let mut gaps = write_gaps_of_cluster(file);
+    for gap in &mut gaps {
+        gap.is_lower_bound |= is_cut_off(gap, file);
+    }
+    gaps
+}
+
+/// Whether it lasted until the end of the measured time.
+pub fn is_cut_off(gap: &WriteGap, file: &RunFile) -> bool {
+    /// A file rounds each of the three times to a millisecond.
+    const ROUNDING_S: f64 = 0.002;
+    gap.until_s + ROUNDING_S >= file.window.warmup_s + file.window.measured_s
 }
 
 fn without_own_pauses(gap: &WriteGap) -> Option<WriteGap> {

@@ -144,7 +144,7 @@ fn file_for_view(file: &RunFile) -> RunFile {
     RunFile {
         checks: crate::checks::evaluate_checks(file),
         leadership: file.leadership.clone().map(|history| LeadershipHistory {
-            gaps: super::outages::write_gaps_of_cluster(file),
+            gaps: super::outages::shown_write_gaps(file),
             ..history
         }),
         ..file.without_measurements()

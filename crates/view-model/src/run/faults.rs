@@ -2,6 +2,7 @@
 
 use fwit_analysis::checks::{CheckKind, CheckStatus, overall_status};
 use fwit_analysis::run::fault_phases::MAX_FAULT_EFFECT_DELAY_S;
+use fwit_analysis::run::outages::is_cut_off;
 use fwit_analysis::run::view::{
     DisturbanceKind, DisturbanceSpan, EventImpact, RunView, ThroughputRecovery, TimeRangeStats,
     TimelineEventKind,
@@ -18,8 +19,10 @@ fn describe_worst_fault(run: &RunView) -> Option<Vec<String>> {
     let faults = list_faults(run);
     let worst = find_worst_fault(run)?;
     let gap = longest_write_gap(run, worst);
-    let writes =
-        gap.map(|gap| format!("no write was acknowledged for {}", format_gap_length(&gap)));
+    let writes = gap.map(|gap| {
+        let end = if is_cut_off(&gap, &run.file) { ", until the end of the run" } else { "" };
+        format!("no write was acknowledged for {}{end}", format_gap_length(&gap))
+    });
     let throughput = match worst.recovery {
         ThroughputRecovery::Unknown => None,
         ThroughputRecovery::Undisturbed => {

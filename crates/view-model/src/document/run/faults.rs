@@ -77,18 +77,19 @@ pub(super) fn phase_tiles(shown: &ShownRun) -> Option<(Vec<MetricTile>, Vec<Metr
 
 fn outage_tile(outage: &Outage) -> MetricTile {
     let duration_s = outage.until_s - outage.from_s;
-    let scope = outage.scope.plural().map(|requests| format!("of {requests}"));
-    let tile = if outage.is_exact {
-        MetricTile::new(
-            "Outage",
-            &scope.unwrap_or_default(),
-            format_three_significant_digits(duration_s),
-            "s",
-        )
-    } else {
-        let qualifier = scope.unwrap_or("in whole seconds".into());
-        MetricTile::new("Outage", &qualifier, format!("≥{duration_s:.0}"), "s")
+    let is_in_whole_seconds = !outage.is_exact && duration_s.fract() == 0.0;
+    let value = match is_in_whole_seconds {
+        true => format!("{duration_s:.0}"),
+        false => format_three_significant_digits(duration_s),
     };
+    let mark = if outage.is_exact { "" } else { "≥" };
+    let limit = match outage.is_ongoing {
+        true if !outage.is_exact => Some("until the end"),
+        _ => is_in_whole_seconds.then_some("in whole seconds"),
+    };
+    let scope = outage.scope.plural().map(|requests| format!("of {requests}"));
+    let qualifier = Vec::from_iter(scope.as_deref().into_iter().chain(limit)).join(", ");
+    let tile = MetricTile::new("Outage", &qualifier, format!("{mark}{value}"), "s");
     MetricTile { tone: ColorTone::Bad, ..tile }
 }
 
@@ -212,6 +213,7 @@ mod tests {
     use fwit_analysis::run::select::{RunSelection, build_selection_view};
     use fwit_analysis::run::summary::build_run_view;
     use fwit_analysis::run::view::{RunFile, TimelineEvent, TimelineEventKind};
+    use fwit_run_file::leadership::{LeadershipHistory, WriteGap};
 
     use super::*;
     use crate::document::run::run_document;
@@ -308,5 +310,26 @@ mod tests {
             ("Outage in whole seconds".into(), "≥2 s".into())
         );
         assert_eq!(outage_tile(&Outage { is_exact: true, ..outage }).label_and_value().1, "2.00 s");
+        assert_eq!(outage_tile(&Outage { until_s: 8.91, ..outage }).value, "≥4.91");
+    }
+
+    #[test]
+    fn a_fault_that_outlasts_the_run_has_a_lower_bound_and_its_late_errors() {
+        let mut file = sample_run_file("a", 20, |t_s, _| vec![10; if t_s < 21 { 20 } else { 0 }]);
+        let (kind, description) = (TimelineEventKind::Fault, "pause n2".into());
+        file.timeline = vec![TimelineEvent { at_s: 20.5, until_s: 22.0, kind, description }];
+        let gaps = vec![WriteGap::new(20.55, 22.0)];
+        file.leadership = Some(LeadershipHistory { gaps, ..LeadershipHistory::default() });
+        let mut after_end = file.series.seconds[21].clone();
+        after_end.t_s = 24;
+        after_end.ops.entry("set".into()).or_default().errors = 5;
+        file.series.seconds.push(after_end);
+
+        let document = run_document(&build_run_view(&file), RunFilters::default());
+        let headline = &document.headline.text;
+        assert!(headline.contains("at least 1.45 s, until the end"), "{headline}");
+        let outage = document.board[0].tiles.last().unwrap().label_and_value();
+        assert_eq!(outage, ("Outage until the end".into(), "≥1.45 s".into()));
+        assert_eq!(table_lines(&document).last().unwrap(), "Errors, not in the latencies|0|5");
     }
 }
