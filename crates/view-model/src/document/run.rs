@@ -734,4 +734,17 @@ mod tests {
             .add_hint(WarningKind::RequestsWithheld, "3 deletes were withheld.".to_owned());
         assert!(format!("{:?}", list_caveats(&run)).contains("3 deletes were withheld."));
     }
+
+    #[test]
+    fn the_summary_has_the_thresholds_that_were_met() {
+        let mut run = sample_run_view("a", 1.0);
+        let check = Check::new(CheckKind::Threshold, "p99 < 1s");
+        run.file.checks.push(check.with_result(CheckStatus::Passed, "20 ms"));
+        let tabs = super::super::BuiltTabs::Only(ResultTab::Summary);
+        let document = run_document(&run, RunFilters { tabs, ..RunFilters::default() });
+        let last = document.sections[0].blocks.last().unwrap();
+        assert!(
+            matches!(last, Block::Check(CheckStatus::Passed, text) if text == "p99 < 1s: 20 ms")
+        );
+    }
 }

@@ -196,13 +196,12 @@ fn list_notes(run: &RunView, caveats: &Caveats) -> Vec<String> {
 
 /// The thresholds that were met, the verdict, and the checks that did not pass, worst first.
 pub fn verdict_blocks(run: &RunView) -> Vec<Block> {
-    let (mut met, mut open): (Vec<&Check>, Vec<&Check>) =
-        run.file.checks.iter().partition(|check| check.status == CheckStatus::Passed);
-    met.retain(|check| check.kind == CheckKind::Threshold);
+    let all = &run.file.checks;
+    let mut open = Vec::from_iter(all.iter().filter(|check| check.status != CheckStatus::Passed));
     open.sort_by_key(|check| std::cmp::Reverse(check.status));
 
     let item = |check: &Check| Block::Check(check.status, checks::describe_check(check));
-    let mut blocks = Vec::from_iter(met.into_iter().map(item));
+    let mut blocks = Vec::from_iter(checks::met_thresholds(all).map(item));
     blocks.push(verdict_line(run));
     blocks.extend(open.into_iter().map(item));
     blocks

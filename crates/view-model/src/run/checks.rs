@@ -32,6 +32,10 @@ pub fn describe_check(check: &Check) -> String {
     format!("{variant}{name}: {}{waiver}", check.detail)
 }
 
+pub(crate) fn met_thresholds(checks: &[Check]) -> impl Iterator<Item = &Check> {
+    checks.iter().filter(|it| it.kind == CheckKind::Threshold && it.status == CheckStatus::Passed)
+}
+
 /// Maximum number of checks that a caveat names.
 const MAX_CHECKS_IN_CAVEAT: usize = 3;
 

@@ -41,6 +41,7 @@ use crate::filter_names::OPERATION_KINDS;
 use crate::name_parts::is_part_of_name;
 use crate::number_format::{format_integer, format_percent};
 use crate::page::filter_options::MAIN_PERCENTILES;
+use crate::run::checks::{describe_check, met_thresholds};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{Fact, FactKind, run_setup_facts};
 use crate::run::faults::describe_marked_disturbances;
@@ -293,6 +294,9 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun, built: BuiltTabs) 
     blocks.extend(flow_blocks(selected));
     if selection.is_whole_run() {
         blocks.extend(part_blocks(whole));
+        // A table of the checks has them already.
+        let met = met_thresholds(&whole.file.checks).filter(|_| checks_table(whole).is_none());
+        blocks.extend(met.map(|check| Block::Check(check.status, describe_check(check))));
     }
     // Text has the other tables in its lead, or by operation.
     let is_in_text = !selected.faults.is_empty()
