@@ -16,27 +16,37 @@ use crate::charts::ChartWithNote;
 use crate::comparison::change::format_number;
 use crate::comparison::figures::error_metric;
 use crate::comparison::headline::{describe_step, steps_headline};
-use crate::library::trend::{RunTrend, TrendRun};
+use crate::library::trend::{LeftOut, RunTrend, TrendRun};
 use crate::number_format::{format_count_with_noun, format_ms};
 use crate::page::route::Route;
 use crate::page::view_state::ResultTab;
 use crate::run::import_source::has_start_time;
+use crate::tone::ColorTone;
 
 const MAX_ROWS_IN_TEXT: usize = 20;
 
+/// It is about the present: an earlier failure only follows it.
 pub fn trend_headline(trend: &RunTrend) -> Headline {
-    let runs = format_count_with_noun(trend.runs.len() as u64, "run");
-    let failed = trend.runs.iter().filter(|run| run.card.has_failed_check).count();
-    steps_headline(trend, &trend.steps, |run| trend.short_label(run))
-        .unwrap_or_else(|| Headline::new(describe_lack_of_steps(trend, &runs)))
-        .below((failed > 0).then(|| format!("Failed: a check in {failed} of {runs}.")))
+    let runs = format_count_with_noun(trend.measured_runs().count() as u64, "run");
+    let mut headline = steps_headline(trend, &trend.steps, |run| trend.short_label(run))
+        .unwrap_or_else(|| Headline::new(describe_lack_of_steps(trend, &runs)));
+    let failed = trend.measured_runs().filter(|run| run.card.has_failed_check).count();
+    if trend.measured_runs().next_back().is_some_and(|run| run.card.has_failed_check) {
+        headline = headline.below(Some(format!("Failed: a check in {failed} of {runs}.")));
+    } else if failed > 0 {
+        headline.add_reason(Some(format!(
+            "A check failed in {failed} of {runs}, but not in the latest."
+        )));
+    }
+    let Headline { text, reason } = headline;
+    Headline { text: trend.labels.apply_to(&text), reason: trend.labels.apply_to(&reason) }
 }
 
 /// What was not examined is not called free of steps.
 fn describe_lack_of_steps(trend: &RunTrend, runs: &str) -> String {
     match trend.examined_run_count() {
         0 => format!("Finding a step takes {MIN_SERIES_LENGTH} runs of one series."),
-        examined if examined == trend.runs.len() => {
+        examined if examined == trend.measured_runs().count() => {
             format!("No step to a new level was found in {runs}.")
         }
         examined => {
@@ -90,38 +100,68 @@ fn list_caveats(trend: &RunTrend) -> Caveats {
         let runs = format_count_with_noun(trend.without_time as u64, "run");
         caveats.add(Cause::MissingValues, format!("Left out for lack of a start time: {runs}."));
     }
+    if let count @ 1.. = trend.runs.len() - trend.measured_runs().count() {
+        let runs = format_count_with_noun(count as u64, "run");
+        caveats.add(Cause::RunsLeftOut, format!("Left out: {runs} without comparable figures."));
+    }
     if trend.runs.iter().any(|run| run.card.simulated) {
         caveats.add(Cause::Simulated, "Simulated runs say nothing of a real cluster.".to_owned());
     }
     caveats
 }
 
-/// A tile has the levels around the main step if that is the last, or else the last run's value.
+fn describe_left_out(reason: LeftOut) -> &'static str {
+    match reason {
+        LeftOut::NothingMeasured => "nothing measured",
+        LeftOut::CapacitySearch => "capacity search",
+    }
+}
+
+/// The chosen percentile, a further latency that the headline names, the throughput and the errors.
+fn board_metrics(trend: &RunTrend, percentile: Percentile) -> Vec<Metric> {
+    let chosen = Metric::new(Statistic::Percentile(percentile.quantile()), Scope::All);
+    let findings =
+        main_step(&trend.steps).into_iter().flat_map(|step| step.conclusion().findings());
+    let named = findings.map(|judged| &judged.estimate.metric).find(|metric| metric.is_latency());
+    let further = named.filter(|metric| **metric != chosen).cloned();
+    let mut metrics = Vec::from_iter([chosen].into_iter().chain(further));
+    metrics.push(Metric::new(Statistic::Throughput, Scope::All));
+    metrics.extend(trend.measured_runs().any(|run| run.card.errors > 0).then(error_metric));
+    metrics
+}
+
+/// A tile has the levels around the main step if that lasts, or else the last run's value. All tiles
+/// are of one test: that of the step, or else the one that ran last.
 pub(super) fn trend_board(trend: &RunTrend, percentile: Percentile) -> Vec<BoardColumn> {
-    let mut metrics = vec![
-        Metric::new(Statistic::Percentile(percentile.quantile()), Scope::All),
-        Metric::new(Statistic::Throughput, Scope::All),
-    ];
-    metrics.extend(trend.runs.iter().any(|run| run.card.errors > 0).then(error_metric));
+    let step = main_step(&trend.steps);
+    let tests = trend.tests();
+    let of_step = |test: &&Vec<usize>| step.is_none_or(|step| test.contains(&step.run_after));
+    let last = tests.iter().filter(of_step).filter_map(|test| test.last().copied()).max();
+    let test_name =
+        last.filter(|_| tests.len() > 1).map(|run| format!("of “{}”", trend.short_label(run)));
+    let lasting = step.filter(|step| trend.lasts(step));
     let column = |metric: &Metric| {
-        let step = main_step(&trend.steps)
-            .filter(|step| trend.steps.last() == Some(step))
-            .and_then(|step| step.judgement.all().find(|judged| judged.estimate.metric == *metric));
-        let last = trend.runs.last().and_then(|run| run.value_of(metric));
-        let tile = step.map_or_else(
+        let judged =
+            lasting.and_then(|step| step.judgement.all().find(|it| it.estimate.metric == *metric));
+        let value = last.and_then(|run| trend.runs[run].value_of(metric));
+        let mut tile = judged.map_or_else(
             || MetricTile {
-                value: last.map_or("–".into(), |value| format_number(metric, value)),
-                ..MetricTile::from_metric(metric).qualified("of the last run")
+                value: value.map_or("–".into(), |value| format_number(metric, value)),
+                ..MetricTile::from_metric(metric)
+                    .qualified(test_name.as_deref().unwrap_or("of the last run"))
             },
             MetricTile::from_change,
         );
+        if let Some(operation) = metric.operation() {
+            tile.name = trend.labels.step_label_of(operation).into();
+        }
         BoardColumn::new(
             vec![tile],
             ChartSync::Runs,
             ChartWithNote::without_note(trend.metric_chart(metric)),
         )
     };
-    metrics.iter().map(column).collect()
+    board_metrics(trend, percentile).iter().map(column).collect()
 }
 
 /// A link to the comparison of two runs.
@@ -142,6 +182,7 @@ pub(super) fn runs_table(trend: &RunTrend, has_links: bool) -> DocumentTable {
         latency("p99"),
         number_column("errors").with_unit("%"),
         text_column("checks"),
+        text_column("left out"),
         text_column("changed in the plan").with_hide_priority(3),
         number_column("with the run before").with_hide_priority(3),
     ];
@@ -160,11 +201,15 @@ fn run_row(trend: &RunTrend, index: usize, has_links: bool) -> Vec<TableCell> {
         ..TableCell::heading(run.name_and_commit(), kind)
     };
     let started = if has_start_time(&card.started_at) { run.start_time.text.as_str() } else { "" };
+    if let Some(reason) = run.left_out {
+        let reason = TableCell::with_tone(describe_left_out(reason), ColorTone::Faint);
+        return table_row![name, started, "–", "–", "–", "–", "", "", reason, "", ""];
+    }
 
     let rate = format_three_significant_digits(card.rate_per_s);
     let [p50, p95, p99] = [card.p50_us, card.p95_us, card.p99_us]
         .map(|us| us.map_or("–".into(), |us| format_ms(us as f64)));
-    let has_error_column = trend.runs.iter().any(|other| !other.card.error_count().is_zero());
+    let has_error_column = trend.measured_runs().any(|other| !other.card.error_count().is_zero());
     let errors = if has_error_column {
         card.error_count().qualify(format_number(&error_metric(), card.error_share))
     } else {
@@ -177,28 +222,142 @@ fn run_row(trend: &RunTrend, index: usize, has_links: bool) -> Vec<TableCell> {
         tooltip: Some(run.plan_changes.join("\n")),
         ..run.summarize_plan_changes().into()
     };
-    let compare = if has_links && index > 0 {
-        comparison_cell("compare", &trend.runs[index - 1], run)
-    } else {
-        TableCell::default()
-    };
-    table_row![name, started, rate, p50, p95, p99, errors, checks, changes, compare]
+    let before =
+        trend.runs[..index].iter().rfind(|run| run.left_out.is_none()).filter(|_| has_links);
+    let compare = before.map(|before| comparison_cell("compare", before, run)).unwrap_or_default();
+    table_row![name, started, rate, p50, p95, p99, errors, checks, "", changes, compare]
 }
 
 /// The latest first.
 fn steps_table(trend: &RunTrend, has_links: bool) -> Block {
     let row = |step: &JudgedStep| {
-        let is_last = trend.steps.last() == Some(step);
-        let text = describe_step(step, &trend.short_label(step.run_after), is_last);
+        let text = describe_step(step, &trend.short_label(step.run_after), trend.lasts(step));
         let (before, after) = (&trend.runs[step.run_before], &trend.runs[step.run_after]);
         let compare = if has_links {
             comparison_cell("Compare before and after", before, after)
         } else {
             TableCell::default()
         };
-        table_row![text, compare]
+        table_row![trend.labels.apply_to(&text), compare]
     };
     let headers = vec![text_column("Step"), number_column("runs")];
     let rows = trend.steps.iter().rev().map(row);
     DocumentTable::new("Steps", headers, rows.collect()).into_block()
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_analysis::run::sample::sample_run_file;
+    use fwit_analysis::run::summary::build_run_view;
+    use fwit_analysis::run::view::RunFile;
+    use serde_json::json;
+
+    use super::*;
+    use crate::library::LibraryCard;
+    use crate::library::trend::LocalTime;
+
+    fn card_of(file: &RunFile) -> LibraryCard {
+        LibraryCard::from_run(&build_run_view(file), 0)
+    }
+
+    fn card(latency_ms: u64) -> LibraryCard {
+        card_of(&sample_run_file("a", 10, |_, _| vec![latency_ms; 20]))
+    }
+
+    /// The runs are named by their positions, from 1.
+    fn document_of(cards: impl IntoIterator<Item = LibraryCard>) -> Document {
+        let cards = Vec::from_iter(cards.into_iter().zip(1..).map(|(card, number)| LibraryCard {
+            id: format!("{number:02}"),
+            name: format!("Run {number}"),
+            ..card
+        }));
+        let trend = RunTrend::from_cards(&Vec::from_iter(&cards), false, |_| LocalTime::default());
+        trend_document(&trend, Percentile::P50, BuiltTabs::All)
+    }
+
+    fn tiles(document: &Document) -> Vec<String> {
+        let pairs = document.board.iter().map(|column| column.tiles[0].label_and_value());
+        pairs.map(|(label, value)| format!("{label}: {value}")).collect()
+    }
+
+    /// The cells of one column of a chart's data.
+    fn charted(column: &BoardColumn, series: usize) -> Vec<String> {
+        let chart = column.chart.clone().unwrap().chart.unwrap().unwrap();
+        let table = chart.data_table();
+        table.rows(0, table.len).map(|row| row[series].clone()).collect()
+    }
+
+    #[test]
+    fn a_trend_says_if_its_latest_run_is_back() {
+        let ending_with = |ms| document_of([23, 23, 23, 23, 23, 47, 47, 47, 47, ms].map(card));
+        let back = ending_with(22);
+        assert_eq!(back.headline.text, "The latest run is back: p50 22.0 ms.");
+        assert!(back.headline.reason.starts_with("At “Run 6”: p50 2.0× slower"), "{back:?}");
+        assert_eq!(tiles(&back)[0], "Latency p50 of the last run: 22.0 ms");
+        for still_slow in [47, 35].map(ending_with) {
+            assert!(still_slow.headline.text.starts_with("Since “Run 6”"), "{still_slow:?}");
+            assert!(still_slow.board[0].tiles[0].change.is_some());
+        }
+    }
+
+    #[test]
+    fn runs_without_comparable_figures_are_gaps() {
+        let stopped = card_of(&sample_run_file("a", 0, |_, _| vec![20; 20]));
+        let search = LibraryCard { is_capacity_search: true, setting: 1, ..card(5) };
+        let steady = [20; 6].map(card);
+        let document =
+            document_of(steady.into_iter().chain([search.clone(), search.clone(), stopped]));
+        assert_eq!(document.headline.text, "No step to a new level was found in 6 runs.");
+        assert_eq!(tiles(&document)[1], "Throughput of the last run: 40.0/s");
+        assert_eq!(charted(&document.board[1], 1)[5..], ["40.0/s", "–", "–", "–"]);
+        assert_eq!(Vec::from_iter(document.caveats.causes()), [Cause::RunsLeftOut]);
+
+        let of_searches = document_of([search.clone(), search]);
+        assert_eq!(of_searches.caveats.line(Cause::RunsLeftOut), None);
+    }
+
+    #[test]
+    fn the_endpoint_that_has_stepped_has_a_chart_and_its_label() {
+        let card = |slow_ms| {
+            let mut file = sample_run_file("a", 10, |_, op| match op {
+                "get" => vec![slow_ms; 10],
+                _ => vec![10; 2_000],
+            });
+            let request = json!({ "method": "GET", "path": "/pay" });
+            let pay =
+                json!({ "name": "get_pay", "kind": "read", "key": "any", "request": request });
+            let protocol = json!({ "title": "API", "operations": [pay] });
+            file.plan.cluster.custom = Some(serde_json::from_value(protocol).unwrap());
+            let aliases = [("get".into(), "get_pay".into())].into();
+            fwit_analysis::run::operation_aliases::rename_operations(&mut file, &aliases);
+            card_of(&file)
+        };
+        let document = document_of([10, 10, 10, 10, 80, 80, 80, 80].map(card));
+        assert!(document.headline.text.contains("“GET /pay” p50 8.0× slower"), "{document:?}");
+        assert!(tiles(&document)[1].starts_with("GET /pay p50: 10.0 → 80.0 ms"), "{document:?}");
+        assert_eq!(charted(&document.board[1], 1)[3..5], ["10.0 ms", "80.0 ms"]);
+    }
+
+    #[test]
+    fn each_test_has_its_line_and_the_tiles_are_of_one() {
+        let mut other = LibraryCard { setting: 1, rate_per_s: 7.0, ..card(5) };
+        other.test.id = "other".into();
+        let slowing = [20, 20, 20, 20, 60, 60, 60, 60].map(card);
+        let document = document_of(slowing.into_iter().flat_map(|run| [run, other.clone()]));
+        assert!(tiles(&document)[0].contains("20.0 → 60.0"), "{document:?}");
+        assert_eq!(tiles(&document)[1], "Throughput of “Run 15”: 40.0/s");
+        let legend = document.board[0].chart.clone().unwrap().chart.unwrap().unwrap().legend();
+        assert!(legend.len() >= 2 && legend[0].color != legend[1].color, "{legend:?}");
+    }
+
+    #[test]
+    fn only_a_failed_check_of_the_latest_run_takes_the_headline() {
+        let failed = LibraryCard { has_failed_check: true, ..card(20) };
+        let Headline { text, reason } = document_of([card(20), failed.clone()]).headline;
+        assert_eq!(text, "Failed: a check in 1 of 2 runs.");
+        assert!(reason.starts_with("Finding a step takes 6 runs"), "{reason}");
+        let Headline { text, reason } = document_of([failed, card(20)]).headline;
+        assert!(text.starts_with("Finding a step takes 6 runs"), "{text}");
+        assert_eq!(reason, "A check failed in 1 of 2 runs, but not in the latest.");
+    }
 }

@@ -1,7 +1,8 @@
 //! A trend: saved runs in chronological order.
 //!
 //! Only library cards are read, not run files, so that hundreds of runs can be shown at once. No
-//! line connects runs of different plans or tools, or a real run with a simulated one.
+//! line connects runs of different plans or tools, or a real run with a simulated one. A run that
+//! measured nothing comparable keeps its place, but has no values.
 
 use std::ops::Range;
 
@@ -9,7 +10,7 @@ use fwit_analysis::grouping::settings::is_generated_field;
 use fwit_analysis::judgement::series::{
     JudgedStep, MIN_SERIES_LENGTH, RunSetup, judge_steps, split_into_series,
 };
-use fwit_analysis::judgement::{Metric, Outcome, ResponseClass, Scope, Statistic};
+use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome, ResponseClass, Scope, Statistic};
 use fwit_analysis::run::columns::ValueUnit;
 use fwit_analysis::run::compare::diff_plan_json;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
@@ -20,12 +21,14 @@ use fwit_chart::figure::ChartError;
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 use fwit_plan::plan::fields::{field_label, format_field_value};
+use fwit_plan::plan::serialization::PlanFile;
 
 use super::card::{LibraryCard, LibraryCardKind};
 use crate::charts::value_axis::{extent_of, latency_axis};
 use crate::charts::{OptionalChart, some_chart};
 use crate::comparison::change::capitalize_metric;
 use crate::comparison::changes::commit_of;
+use crate::run::endpoints::EndpointLabels;
 use crate::run::import_source::has_start_time;
 use crate::run::start_time::format_utc;
 
@@ -36,6 +39,33 @@ const TIME_OF_DAY_IN_TEXT: Range<usize> = 11..19;
 const MARK_WIDTH: f64 = 0.01;
 /// How far before its first run a step is marked, in the same units.
 const STEP_MARK_OFFSET: f64 = 0.5;
+
+/// A run is back if less than this share of a step remains.
+const MAX_REMAINING_SHARE: f64 = 0.25;
+
+/// Why a run has no values in a trend.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LeftOut {
+    /// It was stopped in its warm-up, for example.
+    NothingMeasured,
+    /// Among runs with a steady load.
+    CapacitySearch,
+}
+
+impl LeftOut {
+    fn find(card: &LibraryCard, has_steady_runs: bool) -> Option<LeftOut> {
+        if card.is_capacity_search && has_steady_runs {
+            Some(LeftOut::CapacitySearch)
+        } else {
+            (!has_measurements(card)).then_some(LeftOut::NothingMeasured)
+        }
+    }
+}
+
+/// Another tool's file may have nothing but latencies.
+fn has_measurements(card: &LibraryCard) -> bool {
+    card.rate_per_s > 0.0 || card.errors > 0 || card.p50_us.or(card.p99_us).is_some()
+}
 
 /// A time in the user's time zone.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -53,6 +83,7 @@ pub struct TrendRun {
     /// How the plan differs from the previous run's, as sentence fragments. Empty if it does not
     /// differ.
     pub plan_changes: Vec<String>,
+    pub left_out: Option<LeftOut>,
     /// Its position on the x axis.
     x: f64,
     /// Runs with the same plan, tool and setting share it.
@@ -72,9 +103,16 @@ impl TrendRun {
         format!("{}, {}", self.name_and_commit(), self.start_time.text)
     }
 
-    /// `None` if cards lack the metric.
+    /// `None` if cards lack the metric, or the run is left out.
     pub(crate) fn value_of(&self, metric: &Metric) -> Option<f64> {
-        CardMetric::from_metric(metric)?.value_in(&self.card)
+        let card = self.left_out.is_none().then_some(&self.card)?;
+        match (CardMetric::from_metric(metric), metric.statistic) {
+            (Some(of_card), _) => of_card.value_in(card),
+            (None, Statistic::Percentile(_)) if metric.operation().is_some() => {
+                card.figures.value_of(metric)
+            }
+            (None, _) => None,
+        }
     }
 
     /// What changed, in short: `Clients: 50 → 100 and 2 more`. Empty if nothing changed.
@@ -92,6 +130,8 @@ pub struct RunTrend {
     pub without_time: usize,
     /// Sorted by their runs.
     pub steps: Vec<JudgedStep>,
+    /// Of the operations that the steps name.
+    pub(crate) labels: EndpointLabels,
     by_time: bool,
 }
 
@@ -113,27 +153,81 @@ impl RunTrend {
         }
         let mut settings: Vec<(&str, bool, u64)> = Vec::new();
         let mut runs: Vec<TrendRun> = Vec::with_capacity(cards.len());
+        let has_steady_runs = cards.iter().any(|it| !it.is_capacity_search && has_measurements(it));
         for (n, card) in cards.iter().enumerate() {
+            let left_out = LeftOut::find(card, has_steady_runs);
+            let before = runs.iter().rfind(|run| run.left_out.is_none());
             let setting = (card.tool.as_str(), card.simulated, card.setting);
-            let group = settings.iter().position(|s| *s == setting).unwrap_or_else(|| {
-                settings.push(setting);
-                settings.len() - 1
-            });
+            let group = match left_out {
+                Some(_) => before.map_or(0, |before| before.group),
+                None => settings.iter().position(|s| *s == setting).unwrap_or_else(|| {
+                    settings.push(setting);
+                    settings.len() - 1
+                }),
+            };
             let start_time = to_local_time(&card.started_at);
             let last = runs.last().map_or(f64::NEG_INFINITY, |run| run.x);
             runs.push(TrendRun {
                 // Runs that began in the same second get different positions.
                 x: if by_time { start_time.seconds.max(last + 1.0) } else { n as f64 + 1.0 },
-                plan_changes: match n.checked_sub(1).and_then(|before| cards.get(before)) {
-                    Some(before) => describe_setup_changes(before, card),
+                plan_changes: match before.filter(|_| left_out.is_none()) {
+                    Some(before) => describe_setup_changes(&before.card, card),
                     None => Vec::new(),
                 },
                 card: (*card).clone(),
                 start_time,
+                left_out,
                 group,
             });
         }
-        RunTrend { steps: find_steps(&runs), runs, without_time: all - cards.len(), by_time }
+        let steps = find_steps(&runs);
+        let labels = endpoint_labels(&runs, &steps);
+        RunTrend { steps, labels, runs, without_time: all - cards.len(), by_time }
+    }
+
+    /// Those that are not left out, oldest first.
+    pub(crate) fn measured_runs(&self) -> impl DoubleEndedIterator<Item = &TrendRun> {
+        self.runs.iter().filter(|run| run.left_out.is_none())
+    }
+
+    /// The index of the latest run in the series of `step`.
+    fn end_of_series(&self, step: &JudgedStep) -> Option<usize> {
+        list_series(&self.runs).into_iter().find(|runs| runs.contains(&step.run_after))?.pop()
+    }
+
+    /// The first finding of the last step and the latest run's value of it, if that run is back at
+    /// the level before the step. A single run can't be a step of its own.
+    pub(crate) fn return_of_latest_run(&self) -> Option<(&JudgedMetric, f64)> {
+        let step = self.steps.last()?;
+        let latest = &self.runs[self.end_of_series(step)?];
+        let value_of = |judged: &JudgedMetric| latest.value_of(&judged.estimate.metric);
+        let first = step.conclusion().findings().next()?;
+        let mut findings = step.conclusion().findings();
+        let are_back = findings.all(|it| value_of(it).is_none_or(|value| is_back(it, value)));
+        Some((first, value_of(first)?)).filter(|_| are_back)
+    }
+
+    /// Whether the level after `step` is still that of the latest run.
+    pub(crate) fn lasts(&self, step: &JudgedStep) -> bool {
+        self.steps.last() == Some(step) && self.return_of_latest_run().is_none()
+    }
+
+    /// The indexes of each test's measured runs. A test continues if either its plan or its ID stays,
+    /// because a run from the CLI has its ID from its name.
+    pub(crate) fn tests(&self) -> Vec<Vec<usize>> {
+        let mut tests = Vec::<Vec<usize>>::new();
+        for (index, run) in self.runs.iter().enumerate().filter(|(_, run)| run.left_out.is_none()) {
+            let is_related = |other: &usize| {
+                let other = &self.runs[*other];
+                other.group == run.group || other.card.test.id == run.card.test.id
+            };
+            let related = tests.extract_if(.., |test| test.iter().any(is_related));
+            let mut test = Vec::from_iter(related.flatten().chain([index]));
+            test.sort_unstable();
+            tests.push(test);
+        }
+        tests.sort_unstable();
+        tests
     }
 
     /// Runs without a start time keep their order.
@@ -163,8 +257,8 @@ impl RunTrend {
         let changes = summarize_changes(&describe_setup_changes(before, after));
         // The runs between the levels lack the value that has stepped.
         let between = &self.runs[step.run_before + 1..step.run_after];
-        let is_earlier =
-            between.iter().any(|run| describe_setup_changes(&run.card, after).is_empty());
+        let mut between = between.iter().filter(|run| run.left_out.is_none());
+        let is_earlier = between.any(|run| describe_setup_changes(&run.card, after).is_empty());
         let time = if is_earlier { "before that" } else { "there" };
         (!changes.is_empty()).then(|| format!("The plan changed {time} ({changes})."))
     }
@@ -208,15 +302,11 @@ impl RunTrend {
         varying.unwrap_or_else(|| self.runs.iter().map(|run| run.card.name.clone()).collect())
     }
 
-    /// One metric from run to run, with its steps. Runs with confidence intervals get error bars.
+    /// One metric from run to run, with a line for each test, and its steps. Runs with confidence intervals get error bars.
     pub(crate) fn metric_chart(&self, metric: &Metric) -> Result<OptionalChart, ChartError> {
         let values =
             Vec::from_iter(self.runs.iter().map(|run| run.value_of(metric).unwrap_or(f64::NAN)));
-        let (Some(of_card), extent @ Some(_)) =
-            (CardMetric::from_metric(metric), extent_of(values.iter().copied()))
-        else {
-            return Ok(None);
-        };
+        let extent @ Some(_) = extent_of(values.iter().copied()) else { return Ok(None) };
         let x_axis = if self.by_time {
             ChartAxis::linear("began", AxisQuantity::Date)
         } else {
@@ -232,26 +322,48 @@ impl RunTrend {
             ValueUnit::Share => ChartAxis::linear("failed", AxisQuantity::Fraction),
             _ => ChartAxis::linear("requests", AxisQuantity::PerSecond),
         };
-        let ends = |run: &TrendRun| of_card.interval_in(&run.card);
-        let edge = |side: usize| {
-            self.runs.iter().map(|run| ends(run).map_or(f64::NAN, |ends| ends[side])).collect()
-        };
-        let band = self.runs.iter().any(|run| ends(run).is_some()).then(|| [edge(0), edge(1)]);
-        let series = LineSeries {
-            label: metric.name.clone(),
-            color: ColorName::for_series(0),
-            y: values.into(),
-            band,
-        };
-        let title = format!("{} from run to run", capitalize_metric(metric));
-        let chart =
+        let title = format!("{} from run to run", self.labels.apply_to(&capitalize_metric(metric)));
+        let mut chart =
             LineChart::new(&title, x_axis, y_axis, self.runs.iter().map(|run| run.x).collect())?
                 .with_y_from_zero(true)
                 .with_x_labels(self.runs.iter().map(TrendRun::label).collect())?
                 .with_annotations(self.marks(metric))
                 .with_breaks(self.plan_change_points().map(|(n, _)| n).collect())
                 .with_error_bars();
-        chart.with_series(series).map(some_chart)
+        let tests = self.tests();
+        for (index, test) in tests.iter().enumerate() {
+            let label = match test.last().filter(|_| tests.len() > 1) {
+                Some(latest) => self.short_label(*latest),
+                None => self.labels.apply_to(&metric.name),
+            };
+            chart = chart.with_series(self.series_of(
+                test,
+                metric,
+                label,
+                ColorName::for_series(index),
+            ))?;
+        }
+        Ok(some_chart(chart))
+    }
+
+    /// The runs outside `test` are gaps.
+    fn series_of(
+        &self,
+        test: &[usize],
+        metric: &Metric,
+        label: String,
+        color: ColorName,
+    ) -> LineSeries {
+        let mut y = vec![f64::NAN; self.runs.len()];
+        let [mut low, mut high] = [y.clone(), y.clone()];
+        for &index in test {
+            let run = &self.runs[index];
+            y[index] = run.value_of(metric).unwrap_or(f64::NAN);
+            let interval = CardMetric::from_metric(metric).and_then(|it| it.interval_in(&run.card));
+            [low[index], high[index]] = interval.unwrap_or([f64::NAN; 2]);
+        }
+        let band = low.iter().any(|end| end.is_finite()).then(|| [low.into(), high.into()]);
+        LineSeries { label, color, y: y.into(), band }
     }
 
     /// A line between two runs where the plan changes, or where this metric steps.
@@ -276,7 +388,7 @@ impl RunTrend {
             Some(mark(
                 "Step",
                 self.runs[step.run_after].x - STEP_MARK_OFFSET,
-                judged.describe(""),
+                self.labels.apply_to(&judged.describe("")),
                 color,
             ))
         });
@@ -291,6 +403,27 @@ impl RunTrend {
             .filter(|(_, (a, b))| a.group != b.group)
             .map(|(n, (a, b))| (n + 1, f64::midpoint(a.x, b.x)))
     }
+}
+
+/// Whether `value` is about that before the step of `judged`, or beyond it.
+fn is_back(judged: &JudgedMetric, value: f64) -> bool {
+    let levels = judged.estimate.values;
+    // A share may be 0.
+    let scale =
+        |value: f64| if judged.estimate.metric.counts_failures() { value } else { value.ln() };
+    let old = scale(levels.baseline);
+    (scale(value) - old) / (scale(levels.candidate) - old) < MAX_REMAINING_SHARE
+}
+
+fn endpoint_labels(runs: &[TrendRun], steps: &[JudgedStep]) -> EndpointLabels {
+    let names_operation = |step: &&JudgedStep| {
+        step.judgement.all().any(|it| it.estimate.metric.operation().is_some())
+    };
+    let texts = steps.iter().filter(names_operation).map(|step| &runs[step.run_after].card.plan);
+    let plans =
+        texts.filter_map(|text| fwit_plan::json::parse_json::<PlanFile>(text.as_bytes()).ok());
+    let plans = Vec::from_iter(plans.filter(|plan| !plan.has_leader()));
+    EndpointLabels::from_plans(&Vec::from_iter(&plans))
 }
 
 /// The metrics that a card has.
@@ -388,12 +521,15 @@ fn measured_by(card: &LibraryCard) -> &str {
 
 /// The indexes of the runs of each series.
 fn list_series(runs: &[TrendRun]) -> Vec<Vec<usize>> {
-    let setups = runs.iter().map(|TrendRun { card, .. }| RunSetup {
+    let measured = Vec::from_iter((0..runs.len()).filter(|run| runs[*run].left_out.is_none()));
+    let setups = measured.iter().map(|run| &runs[*run].card).map(|card| RunSetup {
         tool: &card.tool,
         is_simulated: card.simulated,
         settings_hash: card.setting,
     });
-    split_into_series(&Vec::from_iter(setups))
+    let mut series = split_into_series(&Vec::from_iter(setups));
+    series.iter_mut().flatten().for_each(|run| *run = measured[*run]);
+    series
 }
 
 /// The steps of all series, in the order of the runs.
@@ -495,14 +631,5 @@ mod tests {
         let trend = build_trend(&[card_for_day(0, 50), k6], false);
         assert_eq!(trend.runs[1].plan_changes, ["Measured by: fwit → k6"]);
         assert_eq!(trend.distinct_plan_count(), 2);
-    }
-
-    #[test]
-    fn a_failed_check_takes_the_headline() {
-        let failed = LibraryCard { has_failed_check: true, ..card_for_day(1, 50) };
-        let trend = build_trend(&[card_for_day(0, 50), failed], false);
-        let headline = crate::document::trend::trend_headline(&trend);
-        assert_eq!(headline.text, "Failed: a check in 1 of 2 runs.");
-        assert!(headline.reason.starts_with("Finding a step takes 6 runs"), "{headline:?}");
     }
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::view::RunView;
+use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::protocol::edit::unique_operation_name;
 use fwit_plan::protocol::file::OperationSpec;
 use fwit_plan::secret::redact_path;
@@ -21,8 +22,17 @@ pub struct EndpointLabels {
 impl EndpointLabels {
     /// An operation that is another request in another run keeps its name.
     pub(crate) fn new(runs: &[&RunView]) -> EndpointLabels {
-        let protocols =
-            runs.iter().filter(|run| is_api(run)).flat_map(|run| &run.file.plan.cluster.custom);
+        let plans = Vec::from_iter(runs.iter().filter(|run| is_api(run)).map(|run| &run.file.plan));
+        let mut labels = EndpointLabels::from_plans(&plans);
+        labels
+            .operations
+            .extend(runs.iter().flat_map(|run| &run.ops).map(|(name, _)| name.clone()));
+        labels
+    }
+
+    /// For the plans of APIs.
+    pub(crate) fn from_plans(plans: &[&PlanFile]) -> EndpointLabels {
+        let protocols = plans.iter().flat_map(|plan| &plan.cluster.custom);
         let mut found = BTreeMap::<&String, BTreeSet<Option<String>>>::new();
         for operation in protocols.flat_map(|protocol| &protocol.operations) {
             found.entry(&operation.name).or_default().insert(label_of(operation));
@@ -35,8 +45,7 @@ impl EndpointLabels {
             let is_shared = labels.iter().filter(|(_, other)| other == label).count() > 1;
             ((*name).clone(), if is_shared { format!("{label} ({name})") } else { label.clone() })
         });
-        let operations = runs.iter().flat_map(|run| &run.ops).map(|(name, _)| name);
-        let operations = operations.chain(labels.iter().map(|(name, _)| *name)).cloned().collect();
+        let operations = labels.iter().map(|(name, _)| (*name).clone()).collect();
         EndpointLabels { labels: distinct.collect(), operations }
     }
 
