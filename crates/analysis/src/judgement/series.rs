@@ -68,7 +68,7 @@ impl RunFigures {
         }
     }
 
-    fn value_of(&self, metric: &Metric) -> Option<f64> {
+    pub fn value_of(&self, metric: &Metric) -> Option<f64> {
         let Statistic::Percentile(p) = metric.statistic else { return self.rate_per_s };
         let index = SERIES_PERCENTILES.iter().position(|known| *known == p)?;
         match metric.operation() {

@@ -271,10 +271,14 @@ pub(crate) fn steps_headline(
 ) -> Option<Headline> {
     let main = main_step(steps)?;
     let other = steps.iter().rfind(|step| step.run_after != main.run_after);
+    let back = trend.return_of_latest_run().filter(|_| trend.steps.last() == steps.last());
     let describe = |step: &JudgedStep| {
-        describe_step(step, &name_of(step.run_after), steps.last() == Some(step))
+        describe_step(step, &name_of(step.run_after), steps.last() == Some(step) && back.is_none())
     };
-    let mut headline = Headline::new(describe(main));
+    let mut headline = Headline::new(describe(main)).below(back.map(|(judged, value)| {
+        let metric = &judged.estimate.metric;
+        format!("The latest run is back: {} {}.", metric.name, format_value(metric, value))
+    }));
     headline.add_reason(trend.describe_plan_change_at(main));
     headline.add_reason(other.map(describe));
     headline.add_reason(other.and_then(|other| trend.describe_plan_change_at(other)));
