@@ -1,5 +1,6 @@
 //! The length of each command's result, and its figures for scripts.
 
+use fwit_quantities::units::format_three_significant_digits;
 use fwit_test_support::rest_api::RestApi;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -117,5 +118,30 @@ fn the_details_have_every_section_with_text() {
         for heading_of_charts in ["Heat map", "Concurrency"] {
             assert!(!text.contains(heading_of_charts), "{line}: {text}");
         }
+    }
+}
+
+#[test]
+fn the_csv_of_a_pair_has_the_rows_and_intervals_of_the_text() {
+    let folder = TempDir::new().unwrap();
+    run(&folder, "run 'busy leader' -c 8 -z 30s -o a.json");
+    run(&folder, "run 'busy leader' -c 32 -z 30s -o b.json");
+    let csv = run(&folder, "compare a.json b.json --csv");
+    let text = run(&folder, "compare a.json b.json --details");
+    let mut lines = csv.lines().map(|line| Vec::from_iter(line.rsplit(',')));
+    let header = lines.next().unwrap();
+    let rows = Vec::from_iter(lines);
+    let column = |name: &str| header.iter().position(|known| *known == name).unwrap();
+    for metric in ["p50", "p99", "throughput", "“get” p99", "“set” throughput"] {
+        let row = rows.iter().rfind(|row| row[column("metric")] == metric).expect(metric);
+        let [typical, low, ratio, high] = ["typical", "ratio_low", "ratio", "ratio_high"]
+            .map(|name| row[column(name)].parse::<f64>().unwrap_or_else(|_| panic!("{row:?}")));
+        assert!(low <= ratio && ratio <= high, "{row:?}");
+        assert_eq!(row[column("significant")], "", "single runs have no test");
+        assert_eq!(row[column("measure")] == "cluster", !metric.ends_with("throughput"));
+        let (name, number) =
+            (metric.replace(['“', '”'], ""), format_three_significant_digits(typical));
+        let has_figure = |line: &str| line.starts_with(&name) && line.contains(&number);
+        assert!(text.lines().any(has_figure), "{name} {number} in {text}");
     }
 }

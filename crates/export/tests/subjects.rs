@@ -3,7 +3,6 @@
 mod views;
 
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
-use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary::build_run_view;
@@ -181,12 +180,10 @@ fn a_report_has_its_view_and_names_no_other_source() {
 #[test]
 fn the_csv_has_the_medians_of_the_groups_of_clients() {
     let runs = ["leader", "home"].map(|routing| run_with_routing([80.0, 20.0, 20.0], 12, routing));
-    let runs = Vec::from_iter(&runs);
-    let grouping = Grouping::new(&runs, &[], &GroupingChoice::default());
-    let table = Comparison::new(&grouping, &runs, Measure::Cluster, Percentile::P50, None);
-    let csv = fwit_export::render_groups_csv(&table, "reads").unwrap();
+    let csv =
+        fwit_export::render_groups_csv(&compare(&runs.each_ref(), BuiltTabs::Figures)).unwrap();
     let line = csv.lines().rfind(|line| line.contains("read p50 on followers,ms,")).unwrap();
     let typical_ms: f64 =
         line.split_once(",ms,").unwrap().1.split(',').next().unwrap().parse().unwrap();
-    assert!((19.0..23.0).contains(&typical_ms) && line.ends_with(",reads"), "{line}");
+    assert!((19.0..23.0).contains(&typical_ms) && line.ends_with(",better,cluster"), "{line}");
 }

@@ -5,7 +5,9 @@ use std::io::Cursor;
 use std::rc::Rc;
 
 use fwit_analysis::run::client_groups::Requests;
-use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
+use fwit_analysis::run::link::{
+    LinkOptions, MAX_COMPARISON_LINK_CHARS, decode_run_link, encode_run_link,
+};
 use fwit_analysis::run::select::{ComparedPart, build_selection_view};
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, RunFile};
 use fwit_engine::environment::{Clock, Transport};
@@ -23,6 +25,7 @@ use fwit_test_support::test_run::TestRun;
 use fwit_view_model::document::RunFilters;
 use fwit_view_model::document::live::{LiveInput, live_document};
 use fwit_view_model::document::run::run_document;
+use fwit_view_model::page::view_state::EnlargedView;
 
 use super::*;
 
@@ -127,25 +130,26 @@ fn subjects() -> [(&'static str, &'static str, [Recorded; 2]); 5] {
 }
 
 /// The document of a comparison, and its table as CSV.
-fn show(files: [&RunFile; 2], selection: &RunSelection) -> (Document, String) {
+fn show<const N: usize>(files: [&RunFile; N], selection: &RunSelection) -> (Document, String) {
     let whole = files.map(build_run_view);
     let part = ComparedPart::new(files.into_iter(), selection.clone(), Default::default());
     let selected = files.map(|file| part.extract_from(file).1);
-    let names = Vec::from(["a", "b"].map(String::from));
+    let names = Vec::from_iter(["a", "b", "c"].into_iter().take(N).map(String::from));
     let (runs, grouping) = (&selected.each_ref(), Grouping::of_single_runs(names.clone()));
-    let document = comparison_document(ComparisonInput {
-        comparison: &build_run_comparison(runs, &names, Measure::Cluster),
-        runs,
-        whole_runs: &whole.each_ref(),
-        styles: &RunStyle::for_names(&names),
-        intervals: None,
-        selection,
-        percentile: Percentile::P50,
-        grouping: Some(&grouping),
-        tabs: BuiltTabs::All,
+    let [document, figures] = [BuiltTabs::All, BuiltTabs::Figures].map(|tabs| {
+        comparison_document(ComparisonInput {
+            comparison: &build_run_comparison(runs, &names, Measure::Cluster),
+            runs,
+            whole_runs: &whole.each_ref(),
+            styles: &RunStyle::for_names(&names),
+            intervals: None,
+            selection,
+            percentile: Percentile::P50,
+            grouping: Some(&grouping),
+            tabs,
+        })
     });
-    let table = Comparison::new(&grouping, runs, Measure::Cluster, Percentile::P50, None);
-    (document, fwit_export::render_groups_csv(&table, "").unwrap())
+    (document, fwit_export::render_groups_csv(&figures).unwrap())
 }
 
 fn through_link(file: &RunFile, selection: &RunSelection) -> RunFile {
@@ -200,6 +204,7 @@ fn a_comparison_has_the_same_headline_and_figures_in_every_view() {
             for other in [link, through_report(&screen, files, selection)] {
                 assert_eq!((&other.headline.text, tiles(&other)), shown);
             }
+            assert_eq!(csv.lines().next().unwrap().contains(",filter,"), !selection.is_whole_run());
             let markdown = fwit_export::render_markdown_summary(&screen);
             assert!(markdown.contains(clause), "{markdown}");
             for number in numbers_of_tiles(&screen) {
@@ -342,4 +347,84 @@ fn filtered_markdown_has_the_failures_of_the_screen_and_names_what_is_unfiltered
     );
     assert!(lead.contains(&passes_of(&part.run)) && !lead.contains(&passes_of(&whole)), "{lead}");
     assert!(details.contains("Checks and timing · whole run"), "{details}");
+}
+
+/// Two reads with similar latencies, and clients in two groups.
+fn run_with_two_reads(seed: u64, read_from: &str) -> RunFile {
+    let mut plan = cluster_plan(&format!("{read_from}{seed}"), [50.0, 30.0, 30.0], true);
+    for node in plan["cluster"]["sim"]["nodes"].as_array_mut().unwrap() {
+        node["distance"]["jitter_ms"] = json!(4);
+    }
+    plan["load"]["duration_s"] = json!(60);
+    plan["mix"] = json!({ "get": 3, "cache_get": 1, "set": 1 });
+    plan["read_from"] = json!(read_from);
+    plan["seed"] = json!(seed);
+    record_simulation(&plan).file
+}
+
+#[test]
+fn a_link_has_the_exact_medians_of_groups_or_marks_them() {
+    let files =
+        [(1, "home"), (2, "home"), (3, "followers")].map(|(seed, it)| run_with_two_reads(seed, it));
+    let max_chars = MAX_COMPARISON_LINK_CHARS / files.len();
+    let options = LinkOptions { max_chars, is_for_comparison: true, ..LinkOptions::default() };
+    let linked = files
+        .each_ref()
+        .map(|it| decode_run_link(&encode_run_link(it, &options).unwrap()).unwrap());
+    assert!(linked.iter().all(|file| file.series.coarse.is_some()));
+
+    for (file, linked) in files.iter().zip(&linked) {
+        let [own, of_link] = [file, linked].map(|file| build_run_view(file).client_groups);
+        for requests in [Requests::All, Requests::READS, Requests::Operation("get")] {
+            assert_eq!(of_link.medians_us(requests), own.medians_us(requests), "{requests:?}");
+        }
+    }
+    let all = RunSelection::default();
+    let [screen, link] = [&files, &linked].map(|files| show(files.each_ref(), &all).0);
+    assert!(tiles(&screen)[0].contains(" or "), "{:?}", tiles(&screen));
+    assert_eq!(
+        (tiles(&link), &link.headline, &link.facts),
+        (tiles(&screen), &screen.headline, &screen.facts)
+    );
+
+    // The reader chooses another filter.
+    let zoom = RunSelection { seconds: Some(ZOOM_S), ..RunSelection::default() };
+    let options = LinkOptions { max_chars: 2 * max_chars, ..options };
+    let file = decode_run_link(&encode_run_link(&files[0], &options).unwrap()).unwrap();
+    let part = build_selection_view(&file, &zoom);
+    let filters = RunFilters { selection: Some(&part), ..RunFilters::default() };
+    let tile = &tiles(&run_document(&build_run_view(&file), filters))[0];
+    assert!(tile.contains(": ≈") && tile.contains(" or "), "{tile} {:?}", file.left_out);
+}
+
+#[test]
+fn an_enlarged_chart_stays_when_a_filter_gives_its_column_away() {
+    let runs = [6, 3].map(run_with_outage);
+    let files = runs.each_ref().map(|run| &run.file);
+    let after_outage = RunSelection { seconds: Some((14, 20)), ..RunSelection::default() };
+    let [whole, part] = [RunSelection::default(), after_outage].map(|it| show(files, &it).0);
+    let title = |document: &Document, view| {
+        let state = ResultViewState { enlarged: Some(view), ..ResultViewState::default() };
+        let panel = document.clone().as_viewed(&state).enlarged.unwrap().chart.unwrap();
+        panel.chart.unwrap().unwrap().title().to_owned()
+    };
+    assert_ne!(title(&whole, whole.enlarge(0)), title(&part, part.enlarge(0)));
+    assert_eq!(title(&part, whole.enlarge(0)), title(&whole, whole.enlarge(0)));
+    assert_eq!(title(&whole, part.enlarge(1)), "Write latency over time");
+}
+
+#[test]
+fn a_report_has_the_enlarged_chart_with_its_keys_and_its_range() {
+    let runs = [20.0, 60.0].map(|ms| run_of_cluster(&ms.to_string(), [ms; 3], true).file);
+    let document = show(runs.each_ref(), &RunSelection::default()).0;
+    let view = EnlargedView { shows_difference: true, range: Some((4, 8)), ..document.enlarge(1) };
+    let state = ResultViewState { enlarged: Some(view), ..ResultViewState::default() };
+    let [plain, enlarged] = [document.clone(), document.as_viewed(&state)]
+        .map(|it| fwit_export::render_html_report(&it));
+    for part in ["Write latency over time: change", "within noise", "successful requests"] {
+        assert!(enlarged.contains(part) && !plain.contains(part), "{part}");
+    }
+    assert!(
+        plain.contains("Read latency over time") && !enlarged.contains("Read latency over time")
+    );
 }
