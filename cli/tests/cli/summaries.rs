@@ -41,6 +41,11 @@ fn results_fit_their_budgets_and_reports_take_all_of_them() {
         }
     }
     assert!(run(&folder, "show before.json").contains("p95 < 1s: "));
+    assert!(
+        run(&folder, "compare before.json after.json")
+            .replace('\n', " ")
+            .contains("thresholds met")
+    );
     for files in ["before.json after.json", "sweep", "capacity.json", "experiment.json"] {
         run(&folder, &format!("report {files} -o report.html"));
         let command = if files.contains(' ') || files == "sweep" { "compare" } else { "show" };

@@ -59,7 +59,7 @@ use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{Fact, FactKind};
 use crate::run::read_routing::has_only_fresh_routed_reads;
 use crate::run::stickiness::{BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE};
-use crate::run::{import_source, messages};
+use crate::run::{checks, import_source, messages};
 
 /// The index of the baseline among the groups.
 const BASELINE: usize = 0;
@@ -470,6 +470,9 @@ fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec<String> {
     }
     if runs.iter().all(|run| has_kept_writes(run)) {
         facts.push("no lost writes".into());
+    }
+    if runs.iter().all(|run| checks::are_thresholds_met(&run.file.checks)) {
+        facts.push("thresholds met".into());
     }
     if has_only_fresh_routed_reads(runs) {
         facts.push("no stale reads".into());

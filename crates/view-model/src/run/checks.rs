@@ -36,6 +36,12 @@ pub(crate) fn met_thresholds(checks: &[Check]) -> impl Iterator<Item = &Check> {
     checks.iter().filter(|it| it.kind == CheckKind::Threshold && it.status == CheckStatus::Passed)
 }
 
+/// False if there are none.
+pub(crate) fn are_thresholds_met(checks: &[Check]) -> bool {
+    let count = checks.iter().filter(|check| check.kind == CheckKind::Threshold).count();
+    count > 0 && met_thresholds(checks).count() == count
+}
+
 /// Maximum number of checks that a caveat names.
 const MAX_CHECKS_IN_CAVEAT: usize = 3;
 
