@@ -60,7 +60,7 @@ impl Verdict {
         self.outcome
     }
 
-    pub(crate) fn certainty(self) -> Certainty {
+    pub fn certainty(self) -> Certainty {
         self.certainty
     }
 
@@ -445,7 +445,7 @@ impl Estimate {
         }
     }
 
-    pub(crate) fn certainty(&self) -> Certainty {
+    pub fn certainty(&self) -> Certainty {
         let is_beyond_noise = match (self.basis, self.interval) {
             (Basis::Step, _) => true,
             (Basis::PooledPairs { is_different }, _) => is_different,
