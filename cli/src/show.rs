@@ -22,7 +22,6 @@ use crate::gate::{experiment_json_fields, run_json_fields, with_checks};
 use crate::skipped_files::{is_unrelated, report_skipped_files};
 use crate::terminal::{
     self, TerminalCell, TerminalColumn, TerminalTable, TerminalTextBuilder, TerminalTone,
-    truncate_distinctly,
 };
 
 /// Prints files, one after the other, and then the runs whose parts they are.
@@ -147,8 +146,6 @@ pub fn write_experiment(sheet: &mut TerminalTextBuilder, view: &ExperimentView, 
     );
 }
 
-const MAX_HEADER_CHARS: usize = 16;
-
 /// `chart` adds what the details show in place of the main chart.
 pub fn write_document(
     sheet: &mut TerminalTextBuilder,
@@ -169,7 +166,7 @@ pub fn write_document(
     chart(sheet);
     for (heading, blocks) in document.text_details() {
         sheet.add_blank_line();
-        sheet.add_paragraph(TerminalTone::Strong, heading);
+        sheet.add_paragraph(TerminalTone::Strong, &heading);
         write_blocks(sheet, &blocks);
     }
     sheet.add_blank_line();
@@ -209,7 +206,7 @@ pub fn write_blocks(sheet: &mut TerminalTextBuilder, blocks: &[Block]) {
                 write_blocks(sheet, &note.reasons);
                 sheet.add_blank_line();
             }
-            Block::Tiles(_) | Block::Nodes(_) | Block::Facts(_) => {
+            Block::Tiles(_) | Block::Nodes(_) | Block::Facts(_) | Block::LatencyBreakdown(_) => {
                 sheet.add_blank_line();
                 for (name, text) in block.to_label_value_pairs() {
                     sheet.add_list_item(" ", TerminalTone::Plain, &format!("{name}: {text}"));
@@ -221,13 +218,7 @@ pub fn write_blocks(sheet: &mut TerminalTextBuilder, blocks: &[Block]) {
                 tables.iter().for_each(|table| write_table(sheet, table));
                 omitted.iter().for_each(|text| sheet.add_paragraph(TerminalTone::Faint, text));
             }
-            Block::Alternatives(_, options) => {
-                // A terminal has no switch, so it shows the default.
-                if let Some((_, blocks)) = options.first() {
-                    write_blocks(sheet, blocks);
-                }
-            }
-            Block::LatencyBreakdown(_)
+            Block::Alternatives(..)
             | Block::Charts(_)
             | Block::Collapsible(..)
             | Block::Control(_) => {}
@@ -259,8 +250,7 @@ fn write_check(sheet: &mut TerminalTextBuilder, status: CheckStatus, text: &str)
 fn write_table(sheet: &mut TerminalTextBuilder, content: &document::DocumentTable) {
     let columns = content.headers.iter().map(|head| {
         if head.is_number {
-            let all = content.headers.iter().map(|other| other.text.as_str());
-            TerminalColumn::right_aligned(&truncate_distinctly(&head.text, all, MAX_HEADER_CHARS))
+            TerminalColumn::right_aligned(&head.text)
         } else {
             TerminalColumn::left_aligned(&head.text)
         }

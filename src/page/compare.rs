@@ -10,10 +10,9 @@ use futures_util::future::join_all;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::{MAX_VARIANTS, experiment_from_plans};
 use fwit_analysis::grouping::{GroupRow, Grouping, GroupingChoice};
-use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::compare::{ControlRun, find_control_run, have_different_clocks};
 use fwit_analysis::run::operation_aliases::{
-    OperationAliases, suggest_aliases, unmatched_operations,
+    OperationAliases, aliases_for_baseline, suggest_aliases, unmatched_operations,
 };
 use fwit_analysis::run::select::{ComparedPart, RunSelection};
 use fwit_analysis::run::view::{Measure, RunView};
@@ -21,7 +20,6 @@ use fwit_page_forms::load::LoadDraft;
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource, RunStyle};
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::document::html::render_keys;
-use fwit_view_model::document::label_of_selection;
 use fwit_view_model::document::{BuiltTabs, Cause, Document, PageControl};
 use fwit_view_model::library::groups::describe_incomplete_sweep;
 use fwit_view_model::library::test_runs::number_as_in_test;
@@ -133,6 +131,7 @@ fn ComparisonLayout(
 ) -> impl IntoView {
     let filters = ResultFilters::synced_with_url();
     provide_context(HiddenSeries(filters.hidden));
+    keep_pairs_with_new_baseline(compared_runs, opened, filters);
     let runs = Signal::derive(move || opened.get().runs);
     let choice = Memo::new(move |_| compared_runs.read().grouping.clone());
     let grouping = Memo::new(move |_| group_runs(&runs.read(), &choice.read()));
@@ -172,6 +171,26 @@ fn ComparisonLayout(
             {move || view! { <ComparisonBody runs=runs.get() styles grouping=grouping.get_untracked() filters /> }}
         </article>
     }
+}
+
+/// Pairs and the filter have the baseline's names of the operations.
+fn keep_pairs_with_new_baseline(
+    compared_runs: Memo<ComparedRuns>,
+    opened: Signal<OpenedRuns>,
+    filters: ResultFilters,
+) {
+    let route = expect_context::<CurrentRoute>();
+    Effect::new(move |_| {
+        let (mut compared, OpenedRuns { ids, runs }) = (compared_runs.get(), opened.get());
+        let Some(baseline) = runs.first().filter(|_| ids == compared.ids()) else { return };
+        let pairs = aliases_for_baseline(&compared.pairs, &baseline.view.op_names());
+        if pairs != compared.pairs {
+            let rename = |op: &mut String| *op = pairs.get(op).unwrap_or(op).clone();
+            filters.ops.update(|ops| ops.iter_mut().for_each(rename));
+            compared.pairs = pairs;
+            route.replace_compared_runs(compared);
+        }
+    });
 }
 
 /// The comparison of these runs. The first one is the baseline, and `grouping` is their first one.
@@ -394,28 +413,6 @@ impl ComparisonModel {
         document.facts.extend(pairs.map(|(other, first)| format!("“{other}” counts as “{first}”")));
         document
     }
-
-    /// Tracks everything that the table depends on.
-    fn groups_csv(self) -> Result<String, String> {
-        let mut grouping = self.grouping.get();
-        if grouping.is_by_single_run {
-            grouping.names = grouping.select(&self.names.read());
-        }
-        let runs = self.filtered.runs.read();
-        let runs = grouping.select(&run_views(&runs));
-        let table = Comparison::new(
-            &grouping,
-            &runs,
-            self.measure.get(),
-            self.filters.percentile.get(),
-            None,
-        );
-        let filter = label_of_selection(
-            &self.filtered.selection.read(),
-            &run_views(&self.whole.read_value()),
-        );
-        fwit_export::render_groups_csv(&table, &filter).map_err(|error| error.to_string())
-    }
 }
 
 fn run_views(runs: &OpenedComparisonRuns) -> Vec<&RunView> {
@@ -544,7 +541,10 @@ fn render_actions(
     repeat: RepeatDialog,
 ) -> AnyView {
     let ComparisonModel { whole, choice, grouping, .. } = model;
-    let csv = Callback::new(move |()| untrack(|| model.groups_csv()));
+    let csv = Callback::new(move |()| {
+        let document = untrack(|| model.build_document(BuiltTabs::Figures));
+        fwit_export::render_groups_csv(&document).map_err(|error| error.to_string())
+    });
     let is_row_of_sweep = move || !choice.read().row.is_empty();
     view! {
         <ComparisonActions link source csv>

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use fwit_view_model::document::{
     BuiltTabs, Document, Legend, PageControl, Section, SectionLayout, html,
 };
-use fwit_view_model::page::view_state::{EnlargedView, ResultTab};
+use fwit_view_model::page::view_state::ResultTab;
 use leptos::html::Div;
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;
@@ -55,10 +55,10 @@ pub fn render_frame(
         }
     });
     let is_enlarged = Memo::new(move |_| {
-        filters.enlarged.get().is_some_and(|view| view.column < document.read().board.len())
+        filters.enlarged.get().is_some_and(|view| document.read().enlarged_column(&view).is_some())
     });
     let enlarge = Callback::new(move |column| {
-        filters.enlarged.set(Some(EnlargedView { column, ..EnlargedView::default() }));
+        filters.enlarged.set(Some(document.read_untracked().enlarge(column)));
         focus_when_rendered(&pick_button_id(column));
     });
     leave_details_on_escape(filters);
@@ -244,7 +244,9 @@ fn render_tabs(
     };
     let has_intervals = Memo::new(move |_| document.read().has_intervals());
     let legend = Memo::new(move |_| document.read().legend);
-    let shows_intervals = RwSignal::new(legend.get_untracked() == Legend::Margins);
+    let shows_intervals = Memo::new(move |_| {
+        filters.shows_intervals.get().unwrap_or(legend.get() == Legend::Margins)
+    });
     let part = move |part_tab: ResultTab| {
         let outline = move || {
             let document = document.read();
@@ -265,7 +267,7 @@ fn render_tabs(
             {move || tabs.get().into_iter().map(button).collect_view()}
             <span hidden=move || open.get() != ResultTab::Summary>{move || legend.get().text()}</span>
             <label hidden=move || !has_intervals.get()>
-                <input type="checkbox" prop:checked=shows_intervals on:change:target=move |event| shows_intervals.set(event.target().checked()) />
+                <input type="checkbox" prop:checked=shows_intervals on:change:target=move |event| filters.shows_intervals.set(Some(event.target().checked())) />
                 "Show intervals"
             </label>
         </nav>

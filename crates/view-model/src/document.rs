@@ -13,8 +13,10 @@ mod client_dots;
 mod cluster;
 pub mod comparison;
 mod correctness;
+mod enlarged;
 mod errors;
 pub mod experiment;
+pub mod figure_list;
 mod filters;
 mod flow_table;
 pub mod html;
@@ -31,6 +33,8 @@ mod text_layout;
 mod traffic;
 pub mod trend;
 pub mod watch;
+
+use std::collections::BTreeMap;
 
 use fwit_analysis::judgement::sentence::UNCONFIRMED_END;
 
@@ -67,6 +71,12 @@ pub struct Document {
     /// Whether a figure is undecided because of the browser, so that the page offers a remedy.
     pub is_limited_by_browser: bool,
     pub board: Vec<BoardColumn>,
+    /// The usual columns that have given way to those of a finding. One stays while it is enlarged.
+    pub spare_columns: Vec<BoardColumn>,
+    /// Set by [`Document::as_viewed`].
+    pub enlarged: Option<BoardColumn>,
+    /// Their names, by the title of their chart. Set by [`Document::as_viewed`].
+    pub hidden_series: BTreeMap<String, Vec<String>>,
     /// What Markdown and the terminal show in place of the board and the first tab, which they then
     /// move to the details. Empty if the first tab is short enough, or unless all tabs are built.
     pub brief: Vec<Block>,
@@ -77,9 +87,13 @@ pub struct Document {
     pub sections: Vec<Section>,
     /// Explains the tables of the open tab.
     pub legend: Legend,
+    /// Whether it shows only a part of its runs.
+    pub is_filtered: bool,
     /// The part of the time axis that charts over time show, s; `None` for all of it.
     pub time_range: Option<[f64; 2]>,
     pub faults: FaultChoice,
+    /// Only with [`BuiltTabs::Figures`].
+    pub figures: Option<figure_list::FigureList>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -111,6 +125,8 @@ pub enum BuiltTabs {
     All,
     /// Those of this tab, or of the nearest one.
     Only(ResultTab),
+    /// None. A comparison then has nothing but [`Document::figures`].
+    Figures,
 }
 
 impl Document {
@@ -176,6 +192,7 @@ impl Document {
         let built = match built {
             BuiltTabs::All => tabs.clone(),
             BuiltTabs::Only(tab) => vec![tab.nearest_of(&tabs)],
+            BuiltTabs::Figures => Vec::new(),
         };
         for tab in built {
             let sections = build(tab)

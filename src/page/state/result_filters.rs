@@ -9,7 +9,8 @@ use fwit_view_model::page::view_state::{EnlargedView, ResultTab, ResultViewState
 use fwit_view_model::run::selection::round_out_to_seconds;
 use leptos::prelude::*;
 
-use super::view_address::ViewAddress;
+use super::navigation::CurrentRoute;
+use super::view_address::{ReturnedBy, ViewAddress, overwrite_entry};
 use crate::browser::listener::EventListener;
 use crate::browser::location;
 
@@ -38,6 +39,8 @@ pub struct ResultFilters {
     pub enlarged: RwSignal<Option<EnlargedView>>,
     /// The index of the chosen fault.
     pub fault: RwSignal<Option<usize>>,
+    /// `None` until the user has used the switch.
+    pub shows_intervals: RwSignal<Option<bool>>,
 }
 
 impl ResultFilters {
@@ -56,6 +59,7 @@ impl ResultFilters {
             hidden: RwSignal::new(BTreeMap::new()),
             enlarged: RwSignal::new(None),
             fault: RwSignal::new(None),
+            shows_intervals: RwSignal::new(None),
         }
     }
 
@@ -68,6 +72,7 @@ impl ResultFilters {
             hidden,
             enlarged,
             fault,
+            shows_intervals,
         } = state;
         self.tab.set(tab);
         self.measure.set(measure);
@@ -79,6 +84,7 @@ impl ResultFilters {
         self.hidden.set(hidden);
         self.enlarged.set(enlarged);
         self.fault.set(fault);
+        self.shows_intervals.set(shows_intervals);
     }
 
     /// Returns the state to store in the URL, and tracks it.
@@ -91,6 +97,7 @@ impl ResultFilters {
             hidden: self.hidden.get(),
             enlarged: self.enlarged.get(),
             fault: self.fault.get(),
+            shows_intervals: self.shows_intervals.get(),
         }
     }
 
@@ -114,22 +121,42 @@ impl ResultFilters {
     }
 
     /// Reads the filters from the URL, and keeps the two in sync as long as the calling view
-    /// exists.
+    /// exists. They become a context of that view.
     pub fn synced_with_url() -> ResultFilters {
         let filters = ResultFilters::unset();
         filters.apply_view_state(ResultViewState::from_fragment(&location::location_hash()));
         let address = ViewAddress::new();
         provide_context(address);
+        provide_context(filters);
         let hash_listener = EventListener::on_window("hashchange", move |_| {
             let Some(current) = filters.view_state_untracked() else { return };
             if let Some(state) = address.read_change(&current) {
                 filters.apply_view_state(state);
             }
         });
-        let _listener = StoredValue::new_local(hash_listener);
+        let route = expect_context::<CurrentRoute>();
+        // It precedes `hashchange`, so no other listener sees the outdated URL.
+        let return_listener = EventListener::on_window("popstate", move |_| {
+            let Some(returned_by) = address.take_return() else { return };
+            if returned_by == ReturnedBy::User {
+                filters.close_details_missing_in_url();
+            }
+            overwrite_entry(&route.get_untracked(), &untrack(|| filters.view_state()));
+        });
+        let _listeners = StoredValue::new_local((hash_listener, return_listener));
         let state = Memo::new(move |_| filters.view_state());
         Effect::new(move |_| address.write(state.get()));
         filters
+    }
+
+    fn close_details_missing_in_url(self) {
+        let state = ResultViewState::from_fragment(&location::location_hash());
+        if state.enlarged.is_none() {
+            self.enlarged.set(None);
+        }
+        if state.selection.seconds.is_none() {
+            self.time_range.set(None);
+        }
     }
 
     /// Returns the current state without tracking it; `None` if the view no longer exists.

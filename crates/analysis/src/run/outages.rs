@@ -55,7 +55,8 @@ pub struct Outage {
     pub scope: OutageScope,
     /// Whether it lasts until the end of the run, or of its seconds so far.
     pub is_ongoing: bool,
-    /// If not, only its whole seconds are known, or pauses of fwit were subtracted.
+    /// If not, only its whole seconds are known, pauses of fwit were subtracted, or the end cut it
+    /// off.
     pub is_exact: bool,
     /// How much longer it may have been if it is not exact, s. `None` if that is unknown.
     #[serde(default)]
@@ -149,10 +150,13 @@ pub fn find_outages_in(file: &RunFile, seconds: &[SecondActivity]) -> Vec<Outage
     for recorded in file.leadership.iter().flat_map(|leadership| &leadership.gaps) {
         let gap = without_own_pauses(recorded).filter(|gap| gap.until_s > file.window.warmup_s);
         let Some(gap) = gap else { continue };
+        let of_gap = outage(gap.from_s, gap.until_s, OutageScope::Writes);
+        let is_cut_off = is_cut_off(&gap, file);
         let of_writes = Outage {
-            is_exact: !gap.is_lower_bound,
+            is_exact: !gap.is_lower_bound && !is_cut_off,
+            is_ongoing: of_gap.is_ongoing || is_cut_off,
             uncertainty_s: recorded.paused_s.filter(|_| !recorded.is_lower_bound),
-            ..outage(gap.from_s, gap.until_s, OutageScope::Writes)
+            ..of_gap
         };
         let is_of_all = of_all.iter().any(|silence| silence.overlaps(&of_writes));
         outages.push(if is_of_all {
@@ -209,6 +213,22 @@ fn has_continuous_demand(file: &RunFile) -> bool {
 pub(super) fn write_gaps_of_cluster(file: &RunFile) -> Vec<WriteGap> {
     let gaps = file.leadership.iter().flat_map(|leadership| &leadership.gaps);
     gaps.filter_map(without_own_pauses).collect()
+}
+
+/// Like [`write_gaps_of_cluster`]. A gap that the end cut off is a lower bound.
+pub(super) fn shown_write_gaps(file: &RunFile) -> Vec<WriteGap> {
+    let mut gaps = write_gaps_of_cluster(file);
+    for gap in &mut gaps {
+        gap.is_lower_bound |= is_cut_off(gap, file);
+    }
+    gaps
+}
+
+/// Whether it lasted until the end of the measured time.
+pub fn is_cut_off(gap: &WriteGap, file: &RunFile) -> bool {
+    /// A file rounds each of the three times to a millisecond.
+    const ROUNDING_S: f64 = 0.002;
+    gap.until_s + ROUNDING_S >= file.window.warmup_s + file.window.measured_s
 }
 
 fn without_own_pauses(gap: &WriteGap) -> Option<WriteGap> {

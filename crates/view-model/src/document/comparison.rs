@@ -4,6 +4,7 @@ mod all_metrics;
 mod board;
 mod brief;
 mod client_groups;
+mod listed_figures;
 mod main_table;
 mod metrics;
 mod steps_table;
@@ -56,7 +57,7 @@ use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{Fact, FactKind};
 use crate::run::read_routing::has_only_fresh_routed_reads;
 use crate::run::stickiness::{BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE};
-use crate::run::{import_source, messages};
+use crate::run::{checks, import_source, messages};
 
 /// The index of the baseline among the groups.
 const BASELINE: usize = 0;
@@ -181,7 +182,9 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
 
 fn build_document(mut input: ComparisonInput) -> Document {
     input.measure = compared_measure(input.runs, input.measure);
-    if let Some(grouping) = input.grouping.filter(|grouping| grouping.list.is_some()) {
+    if let Some(grouping) = input.grouping.filter(|grouping| grouping.list.is_some())
+        && input.tabs != BuiltTabs::Figures
+    {
         return list_document(input, grouping);
     }
     if input.are_capacity_searches() {
@@ -195,7 +198,12 @@ fn build_document(mut input: ComparisonInput) -> Document {
         .unwrap_or(&Grouping::of_single_runs(Vec::new()))
         .with_run_names(names.clone());
     let grouping = input.groups().unwrap_or(&single_runs);
-    let table = Comparison::new(grouping, input.runs, measure, input.percentile, input.intervals);
+    let table =
+        Comparison::new(grouping, input.runs, measure, input.percentile, input.intervals);
+    if input.tabs == BuiltTabs::Figures {
+        let figures = figures_of(input, &table, Shape::from_table(&table));
+        return listed_figures::document_of_figures(input, figures, measure);
+    }
 
     let headline_input = HeadlineInput {
         table: &table,
@@ -386,6 +394,7 @@ fn first_screen(compared: &Compared, series: Option<&RunTrend>, caveats: Caveats
     }
     document.keys.clone_from(&compared.figures.styles);
     document.board = board::comparison_board(compared);
+    document.spare_columns = board::spare_columns(compared);
     document.legend = legend_of(table);
     if input.tabs == BuiltTabs::All {
         document.brief = brief_blocks(compared);
@@ -461,6 +470,9 @@ fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec<String> {
     }
     if runs.iter().all(|run| has_kept_writes(run)) {
         facts.push("no lost writes".into());
+    }
+    if runs.iter().all(|run| checks::are_thresholds_met(&run.file.checks)) {
+        facts.push("thresholds met".into());
     }
     if has_only_fresh_routed_reads(runs) {
         facts.push("no stale reads".into());

@@ -41,6 +41,7 @@ use crate::filter_names::OPERATION_KINDS;
 use crate::name_parts::is_part_of_name;
 use crate::number_format::{format_integer, format_percent};
 use crate::page::filter_options::MAIN_PERCENTILES;
+use crate::run::checks::{describe_check, met_thresholds};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{Fact, FactKind, run_setup_facts};
 use crate::run::faults::describe_marked_disturbances;
@@ -73,15 +74,14 @@ fn outcome_sections(run: &RunView, filters: RunFilters) -> Vec<Section> {
     let slowest = slowest_request_blocks(run, filters);
     let events_heading = if run.file.plan.has_leader() { "Leader and events" } else { "Events" };
     vec![
-        new_section(Folded, "operations", "By operation", operations).in_text_if(true),
-        new_section(Folded, "correctness", "Correctness", correctness_blocks(run)).in_text_if(true),
-        new_section(errors_layout, "errors", "Errors", errors).in_text_if(has_errors),
-        new_section(Folded, "slowest", "Slowest requests", slowest)
-            .in_text_if(true)
+        new_section(Folded, "operations", "By operation", operations),
+        new_section(Folded, "correctness", "Correctness", correctness_blocks(run))
             .ignoring_selection(),
+        new_section(errors_layout, "errors", "Errors", errors),
+        new_section(Folded, "slowest", "Slowest requests", slowest).ignoring_selection(),
         new_section(Folded, "events", events_heading, correctness::cluster_event_blocks(run))
-            .in_text_if(!run.event_impacts.is_empty()),
-        new_section(Folded, "checks", "Checks and timing", check_blocks(run)).in_text_if(true),
+            .ignoring_selection(),
+        new_section(Folded, "checks", "Checks and timing", check_blocks(run)).ignoring_selection(),
     ]
 }
 
@@ -95,8 +95,9 @@ fn measurement_sections(shown: &ShownRun) -> Vec<Section> {
         new_section(Folded, "parts", "Where the time goes", parts),
         new_section(Folded, "bytes", "Bytes sent and received", bytes).ignoring_selection(),
         new_section(Folded, "time", "Concurrency", vec![concurrency]).ignoring_selection(),
-        new_section(Folded, "subscribers", "Subscribers", subscriber_blocks(run)),
-        new_section(Folded, "browsers", "Browsers", browser_blocks(run)),
+        new_section(Folded, "subscribers", "Subscribers", subscriber_blocks(run))
+            .ignoring_selection(),
+        new_section(Folded, "browsers", "Browsers", browser_blocks(run)).ignoring_selection(),
     ]
 }
 
@@ -171,11 +172,9 @@ pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
     let others = [
         new_section(Main, "entities", "Clients", vec![clients_block(&[whole], styles, selection)]),
         new_section(Main, "struggling-clients", CLIENTS_HEADING, struggling_client_blocks(whole))
-            .in_text_if(true)
             .ignoring_selection(),
         new_section(Main, "vitals", "Reported by the nodes", vec![server_metrics]),
         new_section(Folded, "node-states", "Nodes", node_status_blocks(whole, false))
-            .in_text_if(true)
             .ignoring_selection(),
         new_section(Folded, "nodes-asked", "Latency by node", by_node).ignoring_selection(),
         new_section(Folded, "camps", "Latency groups", latency_groups::run_group_blocks(whole))
@@ -295,7 +294,11 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun, built: BuiltTabs) 
     blocks.extend(flow_blocks(selected));
     if selection.is_whole_run() {
         blocks.extend(part_blocks(whole));
+        // A table of the checks has them already.
+        let met = met_thresholds(&whole.file.checks).filter(|_| checks_table(whole).is_none());
+        blocks.extend(met.map(|check| Block::Check(check.status, describe_check(check))));
     }
+    // Text has the other tables in its lead, or by operation.
     let is_in_text = !selected.faults.is_empty()
         || whole.file.faults.iter().any(|fault| fault.rolling.is_some());
     let main =
