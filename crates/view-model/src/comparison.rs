@@ -11,7 +11,6 @@ pub mod input;
 pub mod json;
 pub mod ranking;
 mod run_style;
-pub(crate) mod steps;
 mod wording;
 
 #[cfg(test)]

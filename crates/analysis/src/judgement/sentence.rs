@@ -208,15 +208,6 @@ impl Headline {
             self.reason = format!("{} {sentence}", self.reason).trim_start().into();
         }
     }
-
-    /// This headline becomes the second line of a more important one, if there is one.
-    #[must_use]
-    pub fn below(self, text: Option<String>) -> Headline {
-        match text {
-            Some(text) => Headline { text, reason: self.text },
-            None => self,
-        }
-    }
 }
 
 const AT_LEAST: &str = "at least ";

@@ -73,7 +73,9 @@ impl RoughPercentiles {
             return;
         }
         let [successes, censored] = histograms();
-        let value_at = |p| Some(censored_quantiles(successes.borrow(), censored.borrow(), &[p])?.first()?.value());
+        let value_at = |p| {
+            Some(censored_quantiles(successes.borrow(), censored.borrow(), &[p])?.first()?.value())
+        };
         self.0.extend(rough.filter_map(|percentile| {
             let bounds_us = Bounds::of_quantile(percentile.quantile(), count, value_at)?;
             Some(RoughPercentile { scope: scope.clone(), measure, percentile, bounds_us })

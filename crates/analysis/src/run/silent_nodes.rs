@@ -57,17 +57,25 @@ impl SilentNodes {
         self.unresponsive.contains(&node.name)
     }
 
+    pub fn has_unresponsive(&self) -> bool {
+        !self.unresponsive.is_empty()
+    }
+
+    pub fn has_lost(&self) -> bool {
+        !self.lost.is_empty()
+    }
+
     pub fn sentences(&self) -> impl Iterator<Item = String> {
         self.describe_unresponsive().into_iter().chain(self.describe_lost())
     }
 
     pub fn describe_unresponsive(&self) -> Option<String> {
-        (!self.unresponsive.is_empty())
+        self.has_unresponsive()
             .then(|| format!("{} did not respond.", format_node_names(&self.unresponsive)))
     }
 
     pub fn describe_lost(&self) -> Option<String> {
-        (!self.lost.is_empty()).then(|| {
+        self.has_lost().then(|| {
             format!(
                 "{} failed to respond, and had no successful request in the last {} s.",
                 format_node_names(&self.lost),

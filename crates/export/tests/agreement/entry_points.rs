@@ -16,7 +16,7 @@ use fwit_analysis::run::intervals::regression::{
     RunWithView, evaluate_baseline_rules, parse_baseline_rule,
 };
 use fwit_analysis::run::view::{Measure, Percentile, RunEndReason, RunFile, RunView};
-use fwit_view_model::document::trend::trend_headline;
+use fwit_view_model::comparison::headline::trend_headline;
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::trend::{LocalTime, RunTrend};
 

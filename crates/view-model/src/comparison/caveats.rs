@@ -35,7 +35,7 @@ use crate::run::facts::late_responses_note;
 use crate::run::messages::describe_timing_problem;
 use crate::run::read_routing::{StaleReads, describe_stale_reads};
 use crate::run::stickiness::stickiness_note;
-use crate::run::verdict::describe_added_delay;
+use crate::run::wording::describe_added_delay;
 
 /// Fewer failed requests than this share are only in the tables.
 pub(super) const NOTABLE_ERROR_SHARE: f64 = 0.01;

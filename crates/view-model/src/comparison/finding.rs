@@ -11,7 +11,7 @@ use fwit_analysis::judgement::{Conclusion, JudgedMetric, Judgement, Metric, Scop
 use fwit_analysis::run::view::{Outage, RunView};
 
 use super::changes::SideEffect;
-use crate::library::trend::RunTrend;
+use crate::library::trend::PlanChange;
 use crate::run::checks::CheckProblem;
 use crate::run::slowness_cause::SlownessCause;
 use crate::run::stickiness::GroupFigures;
@@ -32,6 +32,12 @@ pub enum Finding<'a> {
         outage: Outage,
         /// Whether no other run had one.
         is_only: bool,
+    },
+    /// In so many runs of a series.
+    FailedChecks {
+        failed: usize,
+        runs: usize,
+        in_latest: bool,
     },
     RequestsFailed {
         row: usize,
@@ -66,11 +72,17 @@ pub enum Finding<'a> {
     },
     FailedPasses(JudgedMetric),
     PassTime(PassTime<'a>),
-    /// The indexes of the steps are those of `runs`.
-    Steps {
-        trend: RunTrend,
-        steps: Vec<JudgedStep>,
-        runs: Vec<usize>,
+    /// `run` names the first run at the new level, which `lasts` if the latest run still has it.
+    Step {
+        step: JudgedStep,
+        run: String,
+        lasts: bool,
+    },
+    /// With its value of the metric that had stepped.
+    LatestRunIsBack(Metric, f64),
+    NoStep {
+        examined: usize,
+        runs: usize,
     },
     /// The baseline has failed, so nothing is compared with it.
     HighestRate {
@@ -104,6 +116,7 @@ pub enum Finding<'a> {
         is_routing_compared: bool,
     },
     SlowClients(&'a RunView, SlownessCause),
+    PlanChange(PlanChange),
     LeaderNotAmongNodes,
     NothingRedirected,
     ClientGroups {

@@ -5,14 +5,17 @@ use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::sentence::Headline;
+use fwit_analysis::judgement::series::JudgedStep;
 use fwit_analysis::judgement::standings::Standings;
 use fwit_analysis::judgement::{Conclusion, JudgedMetric, Reason};
 use fwit_analysis::run::view::RunView;
 
 use super::finding::Finding;
 use super::input::HeadlineInput;
+use super::ranking::steps::rank_trend;
 use super::ranking::{RankedFindings, rank_findings, rank_listed};
 use super::wording::{Names, describe_finding};
+use crate::library::trend::{PlanChange, RunTrend};
 
 #[derive(Debug)]
 pub struct ComparisonAnswer {
@@ -21,6 +24,8 @@ pub struct ComparisonAnswer {
     pub findings: Vec<JudgedMetric>,
     /// Whether they are those of a step in a series.
     pub is_of_step: bool,
+    /// Whether the headline is that of a check, which is about whole runs.
+    pub is_of_check: bool,
     /// The cell of the table that the headline is about.
     pub row: usize,
     pub group: usize,
@@ -33,15 +38,16 @@ pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> Compari
     let ranked = rank_findings(input, None, caveats);
     let answer = to_answer(input, &ranked, caveats);
     for finding in &ranked.findings {
-        match finding {
-            Finding::Caveat(cause) if *cause != Cause::ClientDelay => caveats.remove(*cause),
-            // The runs of each level are its repeats.
-            Finding::Steps { .. } => {
-                caveats.remove(Cause::Unrepeated);
-                caveats.remove(Cause::SingleRuns);
-            }
-            _ => {}
+        if let Finding::Caveat(cause) = finding
+            && *cause != Cause::ClientDelay
+        {
+            caveats.remove(*cause);
         }
+    }
+    // The runs of each level are its repeats.
+    if ranked.is_of_series {
+        caveats.remove(Cause::Unrepeated);
+        caveats.remove(Cause::SingleRuns);
     }
     if let Some(Finding::Change { conclusion, .. }) = ranked.findings.first()
         && matches!(conclusion, Conclusion::NotComparable(Reason::Responses(_), _))
@@ -69,12 +75,34 @@ pub fn headline_by_value(values: &[String], verdicts: &[OverallVerdict]) -> Head
     to_headline(&[Finding::VerdictsByValue(verdicts)], names)
 }
 
+pub fn trend_headline(trend: &RunTrend) -> Headline {
+    let Headline { text, reason } = headline_without_groups(&rank_trend(trend));
+    Headline { text: trend.labels.apply_to(&text), reason: trend.labels.apply_to(&reason) }
+}
+
+/// `run` names the first run at the new level, which `lasts` if the latest run still has it.
+pub(crate) fn step_headline(
+    step: &JudgedStep,
+    run: String,
+    lasts: bool,
+    plan_change: Option<PlanChange>,
+) -> Headline {
+    let findings = [Finding::Step { step: step.clone(), run, lasts }].into_iter();
+    headline_without_groups(&Vec::from_iter(findings.chain(plan_change.map(Finding::PlanChange))))
+}
+
+fn headline_without_groups(findings: &[Finding]) -> Headline {
+    let grouping = &Grouping::of_single_runs(Vec::new());
+    to_headline(findings, Names { grouping, runs: &[], caveats: &Caveats::default() })
+}
+
 fn to_answer(input: HeadlineInput, ranked: &RankedFindings, caveats: &Caveats) -> ComparisonAnswer {
     let names = Names { grouping: input.table.grouping, runs: input.names, caveats };
     ComparisonAnswer {
         headline: to_headline(&ranked.findings, names),
         findings: ranked.figures.clone(),
-        is_of_step: ranked.findings.iter().any(|it| matches!(it, Finding::Steps { .. })),
+        is_of_step: ranked.is_of_series,
+        is_of_check: matches!(ranked.findings.first(), Some(Finding::Check(_))),
         row: ranked.row,
         group: ranked.group,
         standings: ranked.standings.clone(),

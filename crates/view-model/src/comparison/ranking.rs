@@ -4,6 +4,7 @@
 mod causes;
 mod curve;
 mod problems;
+pub(super) mod steps;
 mod subject;
 mod sweep;
 mod winners;
@@ -43,6 +44,8 @@ pub struct RankedFindings<'a> {
     pub findings: Vec<Finding<'a>>,
     /// The judged figures that prove the verdict.
     pub figures: Vec<JudgedMetric>,
+    /// Whether they are those of a step in a series.
+    pub is_of_series: bool,
     /// The cell of the table that the verdict is about.
     pub row: usize,
     pub group: usize,
@@ -55,6 +58,7 @@ impl<'a> RankedFindings<'a> {
         RankedFindings {
             figures: verdict.figures(),
             findings: vec![verdict],
+            is_of_series: false,
             row,
             group,
             standings: Vec::new(),
@@ -151,8 +155,9 @@ fn find_steps(input: HeadlineInput<'_>) -> Option<RankedFindings<'_>> {
     let figures = main_step(&steps)?.conclusion().findings().cloned().collect();
     let trend =
         RunTrend::from_compared_runs(&Vec::from_iter(order.iter().map(|run| runs[*run])), names);
-    let verdict = Finding::Steps { trend, steps, runs: order };
-    Some(RankedFindings { figures, ..RankedFindings::new(verdict, ONLY_ROW, BASELINE) })
+    let mut findings = steps::find(&trend, &steps, |run| names[order[run]].clone()).into_iter();
+    let ranked = RankedFindings::new(findings.next()?, ONLY_ROW, BASELINE).with(findings);
+    Some(RankedFindings { figures, is_of_series: true, ..ranked })
 }
 
 /// For two sides whose groups of clients fare differently.
@@ -231,7 +236,7 @@ fn find_main_change<'a>(input: HeadlineInput<'a>, caveats: &Caveats) -> RankedFi
         findings.extend(find_failing_operations(input, judgement, &figures).filter(|_| !is_sweep));
         findings.push(Finding::OpenFigures(conclusion, judgement));
     }
-    RankedFindings { findings, figures, row, group, standings: Vec::new() }
+    RankedFindings { findings, figures, is_of_series: false, row, group, standings: Vec::new() }
 }
 
 /// Compares these groups of a table's only row with the baseline. There is at least one.

@@ -8,6 +8,7 @@ use fwit_analysis::judgement::sentence::{
     describe_conclusion, describe_open_figures, describe_scope, describe_too_few_pairs,
     describe_variant, sentence_end,
 };
+use fwit_analysis::judgement::series::{JudgedStep, MIN_SERIES_LENGTH};
 use fwit_analysis::judgement::standings::Advantage;
 use fwit_analysis::judgement::trade_off::{describe_clauses, plural_of};
 use fwit_analysis::judgement::{
@@ -24,8 +25,8 @@ use super::changes::SideEffect;
 use super::finding::{
     ChangeInRows, Contrary, Extent, Finding, Level, PassTime, StaleShare, Winners,
 };
-use super::steps::steps_headline;
-use crate::number_format::{format_percent, join_some_with_and};
+use crate::library::trend::{PlanChange, summarize_changes};
+use crate::number_format::{format_count_with_noun, format_percent, join_some_with_and};
 use crate::run::stickiness::MISSING_LEADER_NOTE;
 
 const BASELINE: usize = 0;
@@ -61,6 +62,13 @@ pub(super) fn describe_finding(finding: &Finding, names: Names) -> Vec<String> {
                 outage.describe_duration()
             )
         }
+        Finding::FailedChecks { failed, runs, in_latest } => {
+            let runs = format_count_with_noun(*runs as u64, "run");
+            match in_latest {
+                true => format!("Failed: a check in {failed} of {runs}."),
+                false => format!("A check failed in {failed} of {runs}, but not in the latest."),
+            }
+        }
         Finding::RequestsFailed { row, share } => {
             format!("{} of the requests failed{}.", format_percent(*share), names.at_row(*row))
         }
@@ -91,11 +99,11 @@ pub(super) fn describe_finding(finding: &Finding, names: Names) -> Vec<String> {
             of_candidate(format!("{after} of the passes fail instead of {before}"))
         }
         Finding::PassTime(time) => of_candidate(describe_pass_time(time)),
-        Finding::Steps { trend, steps, runs } => {
-            let headline = steps_headline(trend, steps, |run| names.runs[runs[run]].clone());
-            let lines = headline.into_iter().flat_map(|it| [it.text, it.reason]);
-            return lines.filter(|line| !line.is_empty()).collect();
+        Finding::Step { step, run, lasts } => describe_step(step, run, *lasts),
+        Finding::LatestRunIsBack(metric, value) => {
+            format!("The latest run is back: {} {}.", metric.name, format_value(metric, *value))
         }
+        Finding::NoStep { examined, runs } => describe_lack_of_steps(*examined, *runs),
         Finding::HighestRate { group, rate } => {
             format!(
                 "{} has the highest {}: {}.",
@@ -134,6 +142,10 @@ pub(super) fn describe_finding(finding: &Finding, names: Names) -> Vec<String> {
             format!("The leader is saturated at {rate} requests/s, so {consequence}.")
         }
         Finding::SlowClients(run, cause) => cause.describe(run),
+        Finding::PlanChange(PlanChange { changes, is_earlier }) => {
+            let time = if *is_earlier { "before that" } else { "there" };
+            format!("The plan changed {time} ({}).", summarize_changes(changes))
+        }
         Finding::LeaderNotAmongNodes => MISSING_LEADER_NOTE.into(),
         Finding::NothingRedirected => "Nothing redirected, so stickiness had no effect.".into(),
         Finding::ClientGroups { group, is_of_one_repeat, figures } => {
@@ -433,6 +445,33 @@ fn describe_pass_time(time: &PassTime) -> String {
         );
     }
     text + &time.cost.map(|cost| format!(", but {}", cost.describe(""))).unwrap_or_default()
+}
+
+/// `Since “night 10”: p50 40 % slower.`
+fn describe_step(step: &JudgedStep, run_name: &str, lasts: bool) -> String {
+    let changes = match step.conclusion() {
+        Conclusion::Masked(_, judged) => {
+            let reason = judged.verdict.masked_by().map(Reason::describe).unwrap_or_default();
+            format!("{} changed, but {reason}", judged.estimate.metric.name)
+        }
+        Conclusion::NotComparable(reason, judged) if !judged.estimate.metric.counts_failures() => {
+            reason.describe()
+        }
+        conclusion => {
+            Vec::from_iter(conclusion.findings().map(|judged| judged.describe(""))).join(", ")
+        }
+    };
+    format!("{} “{run_name}”: {changes}.", if lasts { "Since" } else { "At" })
+}
+
+/// What was not examined is not called free of steps.
+fn describe_lack_of_steps(examined: usize, all: usize) -> String {
+    let runs = format_count_with_noun(all as u64, "run");
+    match examined {
+        0 => format!("Finding a step takes {MIN_SERIES_LENGTH} runs of one series."),
+        _ if examined == all => format!("No step to a new level was found in {runs}."),
+        _ => format!("No step was found in {examined} of {runs}; the others have other plans."),
+    }
 }
 
 fn describe_list(reason: Option<ListReason>, count: usize) -> String {

@@ -198,8 +198,7 @@ fn build_document(mut input: ComparisonInput) -> Document {
         .unwrap_or(&Grouping::of_single_runs(Vec::new()))
         .with_run_names(names.clone());
     let grouping = input.groups().unwrap_or(&single_runs);
-    let table =
-        Comparison::new(grouping, input.runs, measure, input.percentile, input.intervals);
+    let table = Comparison::new(grouping, input.runs, measure, input.percentile, input.intervals);
     if input.tabs == BuiltTabs::Figures {
         let figures = figures_of(input, &table, Shape::from_table(&table));
         return listed_figures::document_of_figures(input, figures, measure);
@@ -406,7 +405,7 @@ fn first_screen(compared: &Compared, series: Option<&RunTrend>, caveats: Caveats
 fn displayed_headline(compared: &Compared) -> Headline {
     let Compared { input, answer, labels, .. } = compared;
     let mut headline = answer.headline.clone();
-    if !input.are_capacity_searches() {
+    if !input.are_capacity_searches() && !answer.is_of_check {
         name_filter(&mut headline, input.selection, input.whole_runs);
     }
     headline.text = labels.apply_to(&headline.text);
@@ -422,7 +421,7 @@ fn displayed_headline(compared: &Compared) -> Headline {
         // The page shows only the first sentence. Groups of clients and a failed check need it.
         let is_first = compared.shape == Shape::Pair
             && compared.subject != Subject::ClientGroups
-            && headline.failure().is_none();
+            && !answer.is_of_check;
         let reason = is_first.then(|| std::mem::take(&mut headline.reason));
         headline.add_reason(describe_changes(&sides));
         headline.add_reason(reason.filter(|reason| !reason.is_empty()));

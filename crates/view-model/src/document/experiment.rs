@@ -3,8 +3,8 @@
 mod board;
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
-use fwit_analysis::experiment::view::ReportedVerdict;
 use fwit_analysis::experiment::judged::{JudgedVariant, ReportedMetric};
+use fwit_analysis::experiment::view::ReportedVerdict;
 use fwit_analysis::experiment::view::{ExperimentView, VariantView};
 use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::{Metric, Scope, Statistic, Subject};

@@ -31,13 +31,13 @@ pub fn label_of_selection(selection: &RunSelection, whole_runs: &[&RunView]) -> 
     selection_label(&RunSelection { ops, ..selection.clone() }, time_origin_s(whole_runs))
 }
 
-/// People quote headlines, so they name the filter. Checks are of whole runs.
+/// People quote headlines, so they name the filter.
 pub(super) fn name_filter(
     headline: &mut Headline,
     selection: &RunSelection,
     whole_runs: &[&RunView],
 ) {
-    if !selection.is_whole_run() && headline.failure().is_none() {
+    if !selection.is_whole_run() {
         let label = label_of_selection(selection, whole_runs);
         headline.text =
             format!("{} {}.", headline.text.trim_end_matches('.'), headline_suffix(&label));

@@ -173,9 +173,12 @@ fn time_cells(row: &StatsRow) -> [TableCell; 3] {
 fn bar_cell(flow: &FlowResult, passed: u64, step: &FlowStepResult) -> TableCell {
     let [passed, failed] =
         [passed, step.failed].map(|count| count as f64 / flow.ended().max(1) as f64);
-    let label =
-        Vec::from_iter([format_percent(failed)].into_iter().chain(common_error_status(step)))
-            .join(" · ");
+    let label = Vec::from_iter(
+        [format_percent(failed)]
+            .into_iter()
+            .chain(common_error_status(step).map(|status| format!("HTTP {status}"))),
+    )
+    .join(" · ");
     TableCell {
         pass_bar: (flow.ended() > 0).then_some(PassBar { passed, failed, label }),
         ..TableCell::default()

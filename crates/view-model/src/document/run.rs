@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 
 use fwit_analysis::checks::describe_unchecked_cleanup;
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::judgement::single_run::large_client_delay;
 use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{
@@ -55,14 +56,16 @@ use crate::run::checks::{self, CheckProblem, SeriousFailure};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::errors::{error_groups_in_selection, quote_error};
 use crate::run::facts::{late_responses_note, relevant_health_facts};
-use crate::run::faults::describe_rolling_fault;
+use crate::run::finding::RunFinding;
 use crate::run::flows::FIRST_ERROR_STATUS;
 use crate::run::import_source::{self, unavailable_views};
 use crate::run::nodes::shorten_name;
+use crate::run::ranking::{ClientDelay, find_failed_check, rank_run_findings};
 use crate::run::stickiness::{
     BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE, GroupFigures, stickiness_note,
 };
-use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict, verdict_naming_delay};
+use crate::run::verdict::problems_beside_verdict;
+use crate::run::wording::describe_run_findings;
 use crate::run::{messages, subscribers, verification};
 use crate::tone::ColorTone;
 
@@ -122,13 +125,14 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
 /// The document without its tabs.
 pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     let shown = ShownRun::new(run, filters);
-    let mut sentences = answer_sentences(&shown, run_verdict(shown.selected)).into_iter();
+    let mut lines = answer_lines(&shown, large_client_delay(shown.selected)).into_iter();
     let labels = EndpointLabels::new(&[run]);
-    let text = sentences.next().unwrap_or_default();
-    let reason = sentences.next().unwrap_or_default();
-    let mut caveats = caveats_beside_findings(run, &[&text, &reason]);
-    let other_problems = sentences.filter(|sentence| run.headlines.contains(sentence));
+    let [first, second] = [(); 2].map(|()| lines.next().unwrap_or_default());
+    let findings = Vec::from_iter(first.findings.iter().chain(&second.findings));
+    let mut caveats = caveats_beside_findings(run, &findings);
+    let other_problems = lines.filter(|line| line.is_problem).map(|line| line.text);
     caveats.add(Cause::OtherProblems, join_sentences(other_problems));
+    let [text, reason] = [&first, &second].map(|line| labels.apply_to(&line.text));
     let has_groups = shown.selected.client_groups.is_known() && shown.measure == Measure::Cluster;
     if run.client_groups.has_groups() && !has_groups && shown.selection.nodes.len() != 1 {
         caveats.add(Cause::BlendedGroups, BLENDED_GROUPS_NOTE.to_owned());
@@ -139,7 +143,7 @@ pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     }
     Document {
         keys: vec![shown.style.clone()],
-        headline: Headline { text: labels.apply_to(&text), reason: labels.apply_to(&reason) },
+        headline: Headline { text, reason },
         caveats,
         board: board::run_board(&shown),
         faults: FaultChoice { names: faults::list_choices(&shown), shown: shown.fault },
@@ -302,43 +306,62 @@ fn steps_table(search: &CapacityResult) -> DocumentTable {
 
 /// The first sentence of the document, for a list of runs. It leaves out the load generator's delay.
 pub fn run_headline(run: &RunView) -> String {
-    answer_sentences(&ShownRun::new(run, RunFilters::default()), verdict_naming_delay(run, None))
-        .into_iter()
-        .next()
-        .unwrap_or_default()
+    let lines = answer_lines(&ShownRun::new(run, RunFilters::default()), None);
+    lines.into_iter().next().map(|line| line.text).unwrap_or_default()
+}
+
+#[derive(Default)]
+struct AnswerLine<'a> {
+    text: String,
+    findings: Vec<RunFinding<'a>>,
+    /// Whether it is one of the run's main warnings.
+    is_problem: bool,
+}
+
+impl<'a> AnswerLine<'a> {
+    fn new(run: &RunView, findings: impl IntoIterator<Item = RunFinding<'a>>) -> AnswerLine<'a> {
+        let findings = Vec::from_iter(findings);
+        let text = describe_run_findings(run, &findings).unwrap_or_default();
+        AnswerLine { text, findings, is_problem: false }
+    }
 }
 
 /// What there is to say, the most important first: a failed check, the verdict, problems, and the
 /// verdict's cause.
-fn answer_sentences(shown: &ShownRun, verdict: RunVerdict) -> Vec<String> {
-    let whole = shown.whole;
-    let mut sentences = Vec::new();
-    if let Some(mut failure) = describe_failed_check(whole) {
-        failure
-            .add_reason(GroupFigures::of_homes(&whole.client_groups).map(|it| it.describe() + "."));
-        sentences.extend([failure.text, failure.reason]);
+fn answer_lines<'a>(shown: &ShownRun<'a>, delay: ClientDelay) -> Vec<AnswerLine<'a>> {
+    let ShownRun { whole, selected, .. } = *shown;
+    let mut lines = Vec::new();
+    if let Some((failure, evidence)) = find_failed_check(whole) {
+        lines.extend([AnswerLine::new(whole, [failure]), AnswerLine::new(whole, evidence)]);
     }
     // A search has its result only as a whole.
     if whole.file.capacity.is_some() && !shown.selection.is_whole_run() {
-        sentences.push(run_verdict(whole).headline);
+        lines.push(AnswerLine::new(whole, rank_run_findings(whole, None).verdict));
     }
-    sentences.push(headline_of_selection(shown, &verdict));
-    sentences.extend(problems_beside_verdict(whole));
+    let ranked = rank_run_findings(selected, delay);
+    let mut verdict = AnswerLine::new(selected, ranked.verdict);
+    verdict.text = headline_of_selection(shown, &verdict, ranked.states_only_medians);
+    lines.push(verdict);
+    let problem = |text| AnswerLine { text, is_problem: true, ..AnswerLine::default() };
+    lines.extend(problems_beside_verdict(whole).into_iter().map(problem));
 
-    let causes = verdict.cause.into_iter().chain(describe_lasting_change(shown));
-    sentences.extend(join_sentences(causes));
-    sentences.retain(|sentence| !sentence.is_empty());
-    sentences
+    let mut causes = AnswerLine::new(selected, ranked.causes);
+    if let Some(change) = describe_lasting_change(shown) {
+        causes.text = format!("{} {change}", causes.text).trim_start().into();
+    }
+    lines.push(causes);
+    lines.retain(|line| !line.text.is_empty());
+    lines
 }
 
 /// The verdict on the selected part, for the selected latency, with the name of the filter.
-fn headline_of_selection(shown: &ShownRun, verdict: &RunVerdict) -> String {
+fn headline_of_selection(shown: &ShownRun, verdict: &AnswerLine, is_of_medians: bool) -> String {
     let ShownRun { whole, selected, measure, .. } = *shown;
-    let text = if measure != Measure::Cluster && verdict.states_only_medians {
+    let text = if measure != Measure::Cluster && is_of_medians {
         let median = percentile_cell(selected.total.latency(measure), Percentile::P50).text;
         format!("The {} time is {median} ms (median).", measure.label())
-    } else if !verdict.headline.is_empty() || shown.selection.is_whole_run() {
-        verdict.headline.clone()
+    } else if !verdict.findings.is_empty() || shown.selection.is_whole_run() {
+        verdict.text.clone()
     } else if selected.total.issued == 0 {
         "No request was sent.".into()
     } else {
@@ -349,42 +372,17 @@ fn headline_of_selection(shown: &ShownRun, verdict: &RunVerdict) -> String {
     headline.text
 }
 
-/// The verdict itself names a rolling fault's check, and that most requests have failed.
-fn describe_failed_check(run: &RunView) -> Option<Headline> {
-    if describe_rolling_fault(run).is_some() {
-        return None;
-    }
-    if let Some(failure) = SeriousFailure::find(&run.file.checks) {
-        let linearizable =
-            run.file.verification.as_ref().and_then(|found| found.linearizable.as_ref());
-        let first = linearizable.and_then(|found| found.contradictions.first());
-        return Some(Headline {
-            text: failure.headline(),
-            reason: first.map(verification::describe_contradiction).unwrap_or_default(),
-        });
-    }
-    let is_news = |check: &&Check| {
-        check.status == CheckStatus::Failed
-            && !matches!(check.kind, CheckKind::Requests | CheckKind::CapacityLimit)
-            && (check.kind != CheckKind::Flow || run.flows.len() > 1 || !run.faults.is_empty())
-            && (check.kind == CheckKind::Threshold || run.total.successes() > 0)
-    };
-    let failed = run.file.checks.iter().find(is_news)?;
-    let text = CheckProblem::find(std::slice::from_ref(failed))?.describe();
-    let reason = match failed.kind {
-        CheckKind::Threshold => format!("Measured: {}.", failed.detail),
-        _ => capitalize(&failed.detail) + ".",
-    };
-    Some(Headline { text, reason })
-}
-
-/// The caveats of a finished run. They name the silent nodes that the lines of `findings` have no
-/// room for.
-pub(super) fn caveats_beside_findings(run: &RunView, findings: &[&str]) -> Caveats {
-    let is_missing = |sentence: &String| !findings.iter().any(|line| line.contains(sentence));
+/// The caveats of a finished run. They name the silent nodes that the `shown` findings leave out.
+pub(super) fn caveats_beside_findings(run: &RunView, shown: &[&RunFinding]) -> Caveats {
+    let nodes = &run.silent_nodes;
+    let unresponsive = nodes
+        .describe_unresponsive()
+        .filter(|_| !shown.iter().any(|it| matches!(it, RunFinding::UnresponsiveNodes)));
+    let lost = nodes
+        .describe_lost()
+        .filter(|_| !shown.iter().any(|it| matches!(it, RunFinding::LostNodes)));
     let mut caveats = list_caveats(run);
-    caveats
-        .add(Cause::SilentNodes, join_sentences(run.silent_nodes.sentences().filter(is_missing)));
+    caveats.add(Cause::SilentNodes, join_sentences(unresponsive.into_iter().chain(lost)));
     caveats
 }
 

@@ -25,6 +25,7 @@ use crate::run::added_requests::describe_added_requests;
 use crate::run::checks::{self, SeriousFailure};
 use crate::run::errors::{UnlimitedFailures, advice_for_run};
 use crate::run::facts::run_setup_facts;
+use crate::run::ranking::rank_run_findings;
 use crate::run::table_cells::StatColumn;
 use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict};
 use crate::run::verification::RemainingData;
@@ -44,8 +45,9 @@ pub struct RunSummary {
 pub fn run_summary(run: &RunView) -> RunSummary {
     let facts = run_setup_facts(run).into_iter().map(|fact| fact.text).collect();
     let verdict = run_verdict(run);
-    let cause = verdict.cause.as_deref().unwrap_or_default();
-    let caveats = caveats_beside_findings(run, &[&verdict.headline, cause]);
+    let ranked = rank_run_findings(run, None);
+    let findings = Vec::from_iter(ranked.verdict.iter().chain(&ranked.causes));
+    let caveats = caveats_beside_findings(run, &findings);
     RunSummary {
         head: Document {
             notes: finding_blocks(run, verdict, &caveats),

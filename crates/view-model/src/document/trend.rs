@@ -15,7 +15,7 @@ use super::{
 use crate::charts::ChartWithNote;
 use crate::comparison::change::format_number;
 use crate::comparison::figures::error_metric;
-use crate::comparison::steps::{describe_step, steps_headline};
+use crate::comparison::headline::{step_headline, trend_headline};
 use crate::library::trend::{LeftOut, RunTrend, TrendRun};
 use crate::number_format::{format_count_with_noun, format_ms};
 use crate::page::route::Route;
@@ -24,36 +24,6 @@ use crate::run::import_source::has_start_time;
 use crate::tone::ColorTone;
 
 const MAX_ROWS_IN_TEXT: usize = 20;
-
-/// It is about the present: an earlier failure only follows it.
-pub fn trend_headline(trend: &RunTrend) -> Headline {
-    let runs = format_count_with_noun(trend.measured_runs().count() as u64, "run");
-    let mut headline = steps_headline(trend, &trend.steps, |run| trend.short_label(run))
-        .unwrap_or_else(|| Headline::new(describe_lack_of_steps(trend, &runs)));
-    let failed = trend.measured_runs().filter(|run| run.card.has_failed_check).count();
-    if trend.measured_runs().next_back().is_some_and(|run| run.card.has_failed_check) {
-        headline = headline.below(Some(format!("Failed: a check in {failed} of {runs}.")));
-    } else if failed > 0 {
-        headline.add_reason(Some(format!(
-            "A check failed in {failed} of {runs}, but not in the latest."
-        )));
-    }
-    let Headline { text, reason } = headline;
-    Headline { text: trend.labels.apply_to(&text), reason: trend.labels.apply_to(&reason) }
-}
-
-/// What was not examined is not called free of steps.
-fn describe_lack_of_steps(trend: &RunTrend, runs: &str) -> String {
-    match trend.examined_run_count() {
-        0 => format!("Finding a step takes {MIN_SERIES_LENGTH} runs of one series."),
-        examined if examined == trend.measured_runs().count() => {
-            format!("No step to a new level was found in {runs}.")
-        }
-        examined => {
-            format!("No step was found in {examined} of {runs}; the others have other plans.")
-        }
-    }
-}
 
 /// With one tab, it is for the page, and links to the runs.
 pub fn trend_document(trend: &RunTrend, percentile: Percentile, built: BuiltTabs) -> Document {
@@ -231,7 +201,8 @@ fn run_row(trend: &RunTrend, index: usize, has_links: bool) -> Vec<TableCell> {
 /// The latest first.
 fn steps_table(trend: &RunTrend, has_links: bool) -> Block {
     let row = |step: &JudgedStep| {
-        let text = describe_step(step, &trend.short_label(step.run_after), trend.lasts(step));
+        let text =
+            step_headline(step, trend.short_label(step.run_after), trend.lasts(step), None).text;
         let (before, after) = (&trend.runs[step.run_before], &trend.runs[step.run_after]);
         let compare = if has_links {
             comparison_cell("Compare before and after", before, after)

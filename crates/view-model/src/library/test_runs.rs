@@ -9,8 +9,8 @@ use fwit_run_file::membership::TestMembership;
 
 use super::card::{LibraryCard, LibraryCardKind};
 use super::groups::RunGroup;
-use super::trend::describe_setup_changes;
-use crate::comparison::steps::describe_step;
+use super::trend::{PlanChange, describe_setup_changes};
+use crate::comparison::headline::step_headline;
 
 /// A test's row shows and judges only its latest runs.
 pub const MAX_RECENT_RUNS: usize = 20;
@@ -100,11 +100,10 @@ pub fn test_headline(runs: &[LibraryCard]) -> String {
     };
 
     let [before, after] = [step.run_before, step.run_after].map(|run| &recent[run]);
-    let headline = describe_step(&step, &label_in_test(after, &after.name), true);
-    match describe_setup_changes(before, after).join("; ") {
-        changes if changes.is_empty() => headline,
-        changes => format!("{headline} The plan changed there ({changes})."),
-    }
+    let changes = describe_setup_changes(before, after);
+    let plan_change = (!changes.is_empty()).then_some(PlanChange { changes, is_earlier: false });
+    let headline = step_headline(&step, label_in_test(after, &after.name), true, plan_change);
+    format!("{} {}", headline.text, headline.reason).trim_end().into()
 }
 
 #[cfg(test)]

@@ -252,15 +252,14 @@ impl RunTrend {
     }
 
     /// `None` if both levels of the step have the same plan.
-    pub(crate) fn describe_plan_change_at(&self, step: &JudgedStep) -> Option<String> {
+    pub(crate) fn plan_change_at(&self, step: &JudgedStep) -> Option<PlanChange> {
         let [before, after] = [step.run_before, step.run_after].map(|run| &self.runs[run].card);
-        let changes = summarize_changes(&describe_setup_changes(before, after));
+        let changes = describe_setup_changes(before, after);
         // The runs between the levels lack the value that has stepped.
         let between = &self.runs[step.run_before + 1..step.run_after];
         let mut between = between.iter().filter(|run| run.left_out.is_none());
         let is_earlier = between.any(|run| describe_setup_changes(&run.card, after).is_empty());
-        let time = if is_earlier { "before that" } else { "there" };
-        (!changes.is_empty()).then(|| format!("The plan changed {time} ({changes})."))
+        (!changes.is_empty()).then_some(PlanChange { changes, is_earlier })
     }
 
     /// A run's name. If another has the same, its commit, or else its name and start time.
@@ -405,6 +404,15 @@ impl RunTrend {
     }
 }
 
+/// At a step of a series.
+#[derive(Clone, Debug)]
+pub struct PlanChange {
+    /// Each names a setting and its two values. There is at least one.
+    pub changes: Vec<String>,
+    /// Whether a run before the step already had them.
+    pub is_earlier: bool,
+}
+
 /// Whether `value` is about that before the step of `judged`, or beyond it.
 fn is_back(judged: &JudgedMetric, value: f64) -> bool {
     let levels = judged.estimate.values;
@@ -479,7 +487,7 @@ impl CardMetric {
     }
 }
 
-fn summarize_changes(changes: &[String]) -> String {
+pub(crate) fn summarize_changes(changes: &[String]) -> String {
     match changes {
         [] => String::new(),
         [one] => one.clone(),

@@ -1,45 +1,36 @@
-//! Names CORS as a cause of a browser's errors and latencies.
+//! Finds whether CORS is a cause of a browser's errors and latencies.
 
 use fwit_analysis::judgement::failures;
 use fwit_analysis::run::view::{ErrorGroup, RunView};
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::text_format::format_percent;
+
+use super::finding::RunFinding;
 
 /// From this share of the requests on, preflights may move the upper quartile of the latency.
 const MIN_PREFLIGHT_SHARE: f64 = 0.25;
 /// A short run has one for each of its few URLs.
 const MIN_PREFLIGHTS: u64 = 20;
 
-pub(super) fn describe_preflights(run: &RunView) -> Option<String> {
+pub(super) fn find_preflights(run: &RunView) -> Option<RunFinding<'_>> {
     let share = (run.total.preflights as f64 / run.total.issued.max(1) as f64).min(1.0);
-    (run.total.preflights >= MIN_PREFLIGHTS && share >= MIN_PREFLIGHT_SHARE).then(|| {
-        format!(
-            "{} of the requests waited for a CORS preflight, which a browser repeats for each URL.",
-            format_percent(share)
-        )
-    })
+    (run.total.preflights >= MIN_PREFLIGHTS && share >= MIN_PREFLIGHT_SHARE)
+        .then_some(RunFinding::Preflights(share))
 }
 
 /// A browser reports a response without CORS headers as a network error. A node that is down has no
 /// successes at that time.
-pub(super) fn describe_likely_cors_errors(run: &RunView) -> Option<String> {
+pub(super) fn find_likely_cors_errors(run: &RunView) -> Option<RunFinding<'_>> {
     let group = ErrorGroup::most_frequent(&run.file.errors)?;
     let node = run.by_node.iter().find(|row| row.node.as_ref() == Some(group.failing_node()))?;
     let was_up = node.successes() > 0
         && run.outages.is_empty()
         && run.event_impacts.is_empty()
-        && run.silent_nodes.describe_lost().is_none();
+        && !run.silent_nodes.has_lost();
     let is_likely = run.is_browser_run()
         && run.file.source.is_none()
         && group.outcome == RequestOutcome::Network
         && failures::are_notable(run.total.error_share());
-    (is_likely && was_up).then(|| {
-        format!(
-            "{} also had successful requests, so its network errors may be responses without CORS \
-             headers, such as a rate limiter's 429.",
-            group.failing_node()
-        )
-    })
+    (is_likely && was_up).then_some(RunFinding::LikelyCorsErrors(group))
 }
 
 #[cfg(test)]

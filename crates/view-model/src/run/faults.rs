@@ -1,88 +1,19 @@
 //! Describes a run's faults and disturbances, and their effects.
 
-use fwit_analysis::checks::{CheckKind, CheckStatus, overall_status};
 use fwit_analysis::run::fault_phases::MAX_FAULT_EFFECT_DELAY_S;
-use fwit_analysis::run::outages::is_cut_off;
 use fwit_analysis::run::view::{
     DisturbanceKind, DisturbanceSpan, EventImpact, RunView, ThroughputRecovery, TimeRangeStats,
     TimelineEventKind,
 };
-use fwit_quantities::units::{Micros, capitalize, format_three_significant_digits};
-use fwit_run_file::faults::{FaultResult, RollingStep};
-use fwit_run_file::leadership::{MIN_OUTAGE, WriteGap};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_run_file::faults::RollingStep;
+use fwit_run_file::leadership::WriteGap;
 
-use super::duration_format::{format_approximate_duration, format_gap_length};
-use crate::number_format::{format_count_with_noun, format_elapsed, format_integer};
-
-/// Describes the effect of the worst fault.
-fn describe_worst_fault(run: &RunView) -> Option<Vec<String>> {
-    let faults = list_faults(run);
-    let worst = find_worst_fault(run)?;
-    let gap = longest_write_gap(run, worst);
-    let writes = gap.map(|gap| {
-        let end = if is_cut_off(&gap, &run.file) { ", until the end of the run" } else { "" };
-        format!("no write was acknowledged for {}{end}", format_gap_length(&gap))
-    });
-    let throughput = match worst.recovery {
-        ThroughputRecovery::Unknown => None,
-        ThroughputRecovery::Undisturbed => {
-            writes.is_none().then(|| "throughput stayed above 90 %".into())
-        }
-        ThroughputRecovery::After(s) => {
-            Some(format!("throughput recovered in {}", format_approximate_duration(s)))
-        }
-        ThroughputRecovery::Never => Some("throughput did not recover by the end".into()),
-    };
-    let mut effects = writes.into_iter().chain(throughput);
-    let fault = &worst.description;
-    let time = format_elapsed(worst.at_s);
-    // The nodes report a new leader only after the outage has begun.
-    let earlier_gap = gap.filter(|gap| gap.from_s + MIN_OUTAGE.as_secs() <= worst.at_s);
-    let mut sentences = vec![match earlier_gap.map(|gap| format_elapsed(gap.from_s)) {
-        Some(start) => format!("From {start} on, {}, around “{fault}” at {time}.", effects.next()?),
-        None => format!("After “{fault}” at {time}, {}.", effects.next()?),
-    }];
-    sentences.extend(effects.map(|effect| capitalize(&effect) + "."));
-    sentences.extend(
-        (faults.len() > 1).then(|| format!("This was the worst of {} faults.", faults.len())),
-    );
-    Some(sentences)
-}
-
-/// The effects of the worst fault, the most important first. If a fault was not injected, its
-/// apparent effect is coincidence.
-pub(super) fn describe_faults(run: &RunView) -> Option<Vec<String>> {
-    let is_injected = run.file.faults.iter().all(|fault| fault.failed == 0);
-    let mut sentences = describe_rolling_fault(run)
-        .or_else(|| describe_worst_fault(run).filter(|_| is_injected))
-        .unwrap_or_default();
-    if let Some(overlap) = describe_overlapping_faults(run) {
-        sentences.insert(sentences.len().min(1), overlap);
-    }
-    (!sentences.is_empty()).then_some(sentences)
-}
-
-/// Two nodes that are down at once may explain an outage that one would not cause.
-fn describe_overlapping_faults(run: &RunView) -> Option<String> {
-    let planned = run.file.faults.iter().find_map(|fault| {
-        let node = fault.overlapped.as_ref()?;
-        Some(format!(
-            "Faults overlapped: “{}” began while {node} still had one.",
-            action_text(fault)
-        ))
-    });
-    planned.or_else(|| {
-        let step = rolling_steps(run).find(|step| !step.also_down.is_empty())?;
-        Some(format!(
-            "During the step at {}, {} also stopped responding.",
-            step.node,
-            step.also_down.join(", ")
-        ))
-    })
-}
+use super::duration_format::format_approximate_duration;
+use crate::number_format::{format_elapsed, format_integer};
 
 /// The faults in the measured window. If the run injected none, elections count as faults.
-fn list_faults(run: &RunView) -> Vec<&EventImpact> {
+pub(super) fn list_faults(run: &RunView) -> Vec<&EventImpact> {
     let of_kind = |kind| {
         let measured = run.event_impacts.iter().filter(|e| e.until_s >= run.file.window.warmup_s);
         Vec::from_iter(measured.filter(|e| e.kind == kind))
@@ -91,7 +22,7 @@ fn list_faults(run: &RunView) -> Vec<&EventImpact> {
     if injected.is_empty() { of_kind(None) } else { injected }
 }
 
-fn longest_write_gap(run: &RunView, fault: &EventImpact) -> Option<WriteGap> {
+pub(super) fn longest_write_gap(run: &RunView, fault: &EventImpact) -> Option<WriteGap> {
     let gaps = run.file.leadership.iter().flat_map(|leadership| &leadership.gaps);
     let near = gaps.filter(|gap| {
         gap.until_s >= fault.at_s && gap.from_s <= fault.until_s + MAX_FAULT_EFFECT_DELAY_S
@@ -112,45 +43,12 @@ pub(crate) fn find_worst_fault(run: &RunView) -> Option<&EventImpact> {
     list_faults(run).into_iter().max_by(|a, b| effect_s(a).total_cmp(&effect_s(b)))
 }
 
-/// `cut n1` of `at 1s: cut n1`. A file has a fault only as the text of its plan.
-fn action_text(fault: &FaultResult) -> &str {
-    fault.text.split_once(':').map_or(&*fault.text, |(_, action)| action.trim())
-}
-
 pub(crate) fn rolling_steps(run: &RunView) -> impl Iterator<Item = &RollingStep> {
     run.file
         .faults
         .iter()
         .filter_map(|fault| fault.rolling.as_ref())
         .flat_map(|rolling| &rolling.steps)
-}
-
-/// One verdict for the whole run, followed by the effects. It passes only if all its checks do.
-pub(crate) fn describe_rolling_fault(run: &RunView) -> Option<Vec<String>> {
-    let fault = run.file.faults.iter().find(|fault| fault.rolling.is_some())?;
-    let checks = &run.file.checks;
-    let own =
-        checks.iter().find(|check| check.kind == CheckKind::Fault && check.name == fault.text)?;
-    let action = action_text(fault);
-    let status = overall_status(checks);
-    let verdict = match status {
-        CheckStatus::Passed => "passed",
-        CheckStatus::Inconclusive => "is inconclusive",
-        CheckStatus::NotChecked => "was not checked",
-        CheckStatus::Failed => "failed",
-    };
-    let reason = match checks.iter().find(|check| check.status == status) {
-        Some(other) if own.status != status => format!("“{}”: {}", other.name, other.detail),
-        _ => own.detail.clone(),
-    };
-    let errors =
-        format_count_with_noun(rolling_steps(run).map(|step| step.errors).sum(), "request");
-    let longest_outage = rolling_steps(run).filter_map(|step| step.outage_us).max();
-    let effects = longest_outage.filter(|_| fault.injected > 0).map(|outage| {
-        format!("The longest write outage was {}, and {errors} failed.", Micros(outage))
-    });
-    let headline = format!("“{action}” {verdict}: {}.", reason.trim_end_matches('.'));
-    Some([headline].into_iter().chain(effects).collect())
 }
 
 /// A shorter event gets one time instead of two, because times are in whole seconds.
@@ -232,10 +130,6 @@ fn describe_disturbance(span: &DisturbanceSpan, origin_s: u32) -> String {
 
 #[cfg(test)]
 mod tests {
-    use fwit_analysis::checks::check_with_default_name;
-    use fwit_analysis::run::sample::sample_run_view;
-    use fwit_run_file::faults::RollingResult;
-
     use super::*;
 
     #[test]
@@ -255,26 +149,5 @@ mod tests {
         );
         e.recovery = ThroughputRecovery::After(3.5);
         assert_eq!(recovery_label(&e), "after about 4 s");
-    }
-
-    #[test]
-    fn only_an_injected_rolling_fault_has_effects() {
-        for injected in [0, 1] {
-            let text = "at 2s: rolling crash";
-            let steps = vec![RollingStep { outage_us: Some(142_000), ..RollingStep::default() }];
-            let rolling = Some(RollingResult { steps, ..RollingResult::default() });
-            let mut run = sample_run_view("a", 1.0);
-            run.file.faults = vec![FaultResult {
-                text: text.into(),
-                injected,
-                rolling,
-                ..FaultResult::default()
-            }];
-            let mut check = check_with_default_name(CheckKind::Fault);
-            check.name = text.into();
-            run.file.checks = vec![check];
-            let sentences = describe_rolling_fault(&run).unwrap().concat();
-            assert_eq!(sentences.contains("142"), injected > 0, "{sentences}");
-        }
     }
 }

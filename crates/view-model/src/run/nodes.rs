@@ -230,7 +230,7 @@ fn notable_slowdown_factor(us: u64, all: impl Iterator<Item = u64>) -> Option<u6
 }
 
 /// How many times a node's time is that of the best node.
-pub(super) enum Slowness {
+pub(crate) enum Slowness {
     RoundTrip(u64),
     Latency(u64),
 }

@@ -17,9 +17,8 @@ fn format_level(level: f64) -> String {
     if level.fract() == 0.0 { level.to_string() } else { format_three_significant_digits(level) }
 }
 
-/// A headline and its second line. `None` unless a stage was clearly slower than the baseline.
-pub(super) fn describe_slowdown(run: &RunView) -> Option<Vec<String>> {
-    let results = run.stages.as_ref()?;
+/// `None` unless a stage was clearly slower than the baseline.
+pub(super) fn describe_slowdown(run: &RunView, results: &StageResults) -> Option<String> {
     let series = results.main_series()?;
     let slowdown = series.slowdown?;
     let subject = match &series.flow {
@@ -29,16 +28,13 @@ pub(super) fn describe_slowdown(run: &RunView) -> Option<Vec<String>> {
     };
     let unit = if run.file.plan.load.is_open() { "/s" } else { " clients" };
     let (slow, usual) = (&results.stages[slowdown.stage], &results.stages[results.baseline?]);
-    let headline = capitalize(&format!(
+    Some(capitalize(&format!(
         "{subject} were {} in stage {} ({}{unit}) than in stage {}.",
         describe_ratio(slowdown.ratio, ChangeWording::Latency),
         slow.number,
         format_levels(slow),
         usual.number
-    ));
-    let recovery =
-        describe_recovery(results).map(|text| capitalize(&format!("the median {text}.")));
-    Some([headline].into_iter().chain(recovery).collect())
+    )))
 }
 
 /// `recovered 20 s after stage 4`
