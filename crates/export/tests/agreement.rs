@@ -3,6 +3,7 @@
 
 mod entry_points;
 mod scenario;
+mod shown_numbers;
 mod tails;
 mod thin_data;
 

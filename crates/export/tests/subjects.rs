@@ -1,7 +1,7 @@
 //! Comparisons of simulated clusters name the true winner, and keep their subject in every output.
 
 mod bounds;
-mod views;
+pub mod views;
 
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
 use fwit_analysis::run::select::RunSelection;

@@ -134,7 +134,7 @@ fn subjects() -> [(&'static str, &'static str, [Recorded; 2]); 5] {
 }
 
 /// The document of a comparison, and its table as CSV.
-fn show<const N: usize>(files: [&RunFile; N], selection: &RunSelection) -> (Document, String) {
+pub fn show<const N: usize>(files: [&RunFile; N], selection: &RunSelection) -> (Document, String) {
     let whole = files.map(build_run_view);
     let part = ComparedPart::new(files.into_iter(), selection.clone(), Default::default());
     let selected = files.map(|file| part.extract_from(file).1);
@@ -186,7 +186,7 @@ fn numbers_of_tiles(document: &Document) -> Vec<String> {
 }
 
 /// Its typical values as a tile would round them. Times are also given in seconds.
-fn numbers_of_csv(csv: &str) -> Vec<String> {
+pub fn numbers_of_csv(csv: &str) -> Vec<String> {
     let mut lines = csv.lines().map(|line| Vec::from_iter(line.rsplit(',')));
     let column = lines.next().unwrap().iter().position(|name| *name == "typical").unwrap();
     let values = lines.filter_map(|cells| cells[column].parse::<f64>().ok());

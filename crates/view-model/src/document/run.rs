@@ -52,7 +52,7 @@ use crate::page::view_state::ResultTab;
 use crate::run::added_requests::describe_added_requests;
 use crate::run::browser::describe_browser_limit;
 use crate::run::capacity::{format_failed_rate, format_sustained_rate, step_near_capacity};
-use crate::run::checks::{self, CheckProblem, SeriousFailure};
+use crate::run::checks;
 use crate::run::endpoints::EndpointLabels;
 use crate::run::errors::{error_groups_in_selection, quote_error};
 use crate::run::facts::{late_responses_note, relevant_health_facts};
@@ -61,9 +61,7 @@ use crate::run::flows::FIRST_ERROR_STATUS;
 use crate::run::import_source::{self, unavailable_views};
 use crate::run::nodes::shorten_name;
 use crate::run::ranking::{ClientDelay, find_failed_check, rank_run_findings};
-use crate::run::stickiness::{
-    BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE, GroupFigures, stickiness_note,
-};
+use crate::run::stickiness::{BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE, stickiness_note};
 use crate::run::verdict::problems_beside_verdict;
 use crate::run::wording::describe_run_findings;
 use crate::run::{messages, subscribers, verification};

@@ -1,6 +1,6 @@
 //! Builds the document of a trend. A series among compared runs has the same board and table.
 
-use fwit_analysis::judgement::series::{JudgedStep, MIN_SERIES_LENGTH, main_step};
+use fwit_analysis::judgement::series::{JudgedStep, main_step};
 use fwit_analysis::judgement::{Metric, Scope, Statistic};
 use fwit_analysis::run::view::Percentile;
 use fwit_quantities::units::format_three_significant_digits;
@@ -9,8 +9,8 @@ use super::SectionLayout::{Main, Titled};
 use super::block::new_section;
 use super::table::table_row;
 use super::{
-    Block, BoardColumn, BuiltTabs, Cause, Caveats, ChartSync, Document, DocumentTable, Headline,
-    MetricTile, RowKind, TableCell, number_column, text_column,
+    Block, BoardColumn, BuiltTabs, Cause, Caveats, ChartSync, Document, DocumentTable, MetricTile,
+    RowKind, TableCell, number_column, text_column,
 };
 use crate::charts::ChartWithNote;
 use crate::comparison::change::format_number;
