@@ -276,7 +276,9 @@ const MIN_BARS: usize = 3;
 /// Latencies below this share one bar, because clocks can't distinguish them.
 const MIN_RESOLVED_LATENCY_US: f64 = 10.0;
 /// Length of the longest bar, in columns.
-const MAX_BAR_WIDTH: f64 = 36.0;
+const MAX_BAR_WIDTH: usize = 36;
+/// Of the two columns beside the bars, with their gaps.
+const BAR_LABELS_WIDTH: usize = 20;
 
 /// A bin of the histogram, or several neighbouring ones.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -300,8 +302,9 @@ fn write_latency_histogram(sheet: &mut TerminalTextBuilder, run: &RunView) {
         TerminalColumn::left_aligned(measure),
         TerminalColumn::right_aligned("responses"),
     ]);
+    let max_length = MAX_BAR_WIDTH.min(terminal::prose_width() - BAR_LABELS_WIDTH);
     for Bar { from_us, count } in bars {
-        let length = MAX_BAR_WIDTH * count as f64 / max_count as f64;
+        let length = max_length as f64 * count as f64 / max_count as f64;
         table.add_row(vec![
             number_format::format_ms(from_us).into(),
             TerminalCell::new(&render_bar(length), TerminalTone::Good),

@@ -127,16 +127,10 @@ impl TerminalTone {
 }
 
 const COLUMN_GAP: usize = 2;
-/// Minimum width of a truncated text column.
-const MIN_TRUNCATED_WIDTH: usize = 8;
-/// A column of this width wraps its texts instead, because an error message ends with its cause.
-const MIN_WRAPPED_WIDTH: usize = 40;
 /// A longer header of numbers takes several lines, unless they are as wide.
 const MAX_HEADER_WIDTH: usize = 16;
-/// A row's name wraps between its words, unless one is longer than this.
+/// A text wraps between its words, unless one is longer than this.
 const MAX_WHOLE_WORD_WIDTH: usize = 20;
-/// Tells the further lines of a row's name from the next row.
-const NAME_INDENT: &str = "  ";
 
 #[derive(Clone, Debug)]
 pub struct TerminalColumn {
@@ -168,7 +162,7 @@ impl TerminalColumn {
         TerminalColumn { hide_priority, ..self }
     }
 
-    /// Sets whether its texts stay whole and on one line, however narrow the terminal is.
+    /// Sets whether its texts stay on one line, however narrow the terminal is.
     pub fn with_whole_texts(self, has_whole_texts: bool) -> TerminalColumn {
         TerminalColumn { has_whole_texts, ..self }
     }
@@ -207,7 +201,7 @@ struct VisibleColumn<'a> {
 }
 
 /// A text table, as wide as its content. If the terminal is narrower, the least important columns
-/// are hidden. Headers and the first column name the figures, so they wrap, and are never cut.
+/// are hidden. Texts wrap, and are never cut.
 #[derive(Clone, Debug)]
 pub struct TerminalTable {
     columns: Vec<TerminalColumn>,
@@ -228,7 +222,7 @@ impl TerminalTable {
     fn render_lines(&self, width: usize) -> Vec<String> {
         let mut visible = self.columns_at_full_width();
         hide_columns_to_fit(&mut visible, width);
-        self.narrow_widest_text_column(&mut visible, width);
+        self.narrow_text_columns(&mut visible, width);
 
         let mut rows = Vec::new();
         if self.columns.iter().any(|column| !column.header.is_empty()) {
@@ -237,7 +231,7 @@ impl TerminalTable {
         for row in &self.rows {
             rows.extend(wrap_row(row, &visible));
         }
-        rows.iter().map(|row| self.render_row(row, &visible)).collect()
+        rows.iter().map(|row| Self::render_row(row, &visible)).collect()
     }
 
     /// One row per line. All headers end on the last one.
@@ -255,20 +249,24 @@ impl TerminalTable {
         rows
     }
 
-    /// Takes what the table exceeds `width` by from a single column.
-    fn narrow_widest_text_column(&self, visible: &mut [VisibleColumn<'_>], width: usize) {
-        let excess = total_width(visible).saturating_sub(width);
-        let text_columns = visible
-            .iter_mut()
-            .filter(|shown| shown.column.is_left_aligned && !shown.column.has_whole_texts);
-        let Some(widest) = text_columns.max_by_key(|shown| shown.width) else { return };
-        let mut min_width = MIN_TRUNCATED_WIDTH;
-        if widest.index == 0 {
-            let words = self.texts_of_column(0).flat_map(|name| name.split(' '));
-            let longest = words.map(display_width).max().unwrap_or(0).min(MAX_WHOLE_WORD_WIDTH);
-            min_width = min_width.max(NAME_INDENT.len() + longest);
+    /// Narrows the widest columns of text until the table fits, or their words would be broken.
+    fn narrow_text_columns(&self, visible: &mut [VisibleColumn<'_>], width: usize) {
+        let min_widths = Vec::from_iter(visible.iter().map(|shown| self.min_width(shown)));
+        for _ in width..total_width(visible) {
+            let narrowable =
+                visible.iter_mut().zip(&min_widths).filter(|(it, min)| it.width > **min);
+            let Some((widest, _)) = narrowable.max_by_key(|(shown, _)| shown.width) else { return };
+            widest.width -= 1;
         }
-        widest.width = widest.width.saturating_sub(excess).max(min_width.min(widest.width));
+    }
+
+    fn min_width(&self, &VisibleColumn { index, column, width }: &VisibleColumn<'_>) -> usize {
+        if !column.is_left_aligned || column.has_whole_texts {
+            return width;
+        }
+        let texts = self.texts_of_column(index).chain([column.header.as_str()]);
+        let longest_word = texts.flat_map(|text| text.split(' ')).map(display_width).max();
+        indent_of(index).len() + longest_word.unwrap_or(0).min(MAX_WHOLE_WORD_WIDTH)
     }
 
     fn texts_of_column(&self, index: usize) -> impl Iterator<Item = &str> {
@@ -288,14 +286,13 @@ impl TerminalTable {
         visible
     }
 
-    fn render_row(&self, row: &[TerminalCell], visible: &[VisibleColumn<'_>]) -> String {
+    fn render_row(row: &[TerminalCell], visible: &[VisibleColumn<'_>]) -> String {
         let empty = TerminalCell::default();
         let mut cells = Vec::new();
         for &VisibleColumn { index, column, width } in visible {
             let cell = row.get(index).unwrap_or(&empty);
-            let text = truncate_distinctly(&cell.text, self.texts_of_column(index), width);
-            let padding = " ".repeat(width.saturating_sub(display_width(&text)));
-            let painted = cell.tone.paint(&text);
+            let padding = " ".repeat(width.saturating_sub(display_width(&cell.text)));
+            let painted = cell.tone.paint(&cell.text);
             cells.push(if column.is_left_aligned {
                 painted + &padding
             } else {
@@ -322,17 +319,20 @@ fn hide_columns_to_fit(visible: &mut Vec<VisibleColumn<'_>>, width: usize) {
     }
 }
 
+/// Tells the further lines of a row's name from the next row.
+fn indent_of(column: usize) -> &'static str {
+    if column == 0 { "  " } else { "" }
+}
+
 /// Splits a row into one row per line.
 fn wrap_row(row: &[TerminalCell], visible: &[VisibleColumn<'_>]) -> Vec<Vec<TerminalCell>> {
     let mut rows = vec![row.to_vec()];
-    for &VisibleColumn { index, width, .. } in
-        visible.iter().filter(|shown| shown.index == 0 || shown.width >= MIN_WRAPPED_WIDTH)
-    {
+    for &VisibleColumn { index, width, .. } in visible {
         let Some(cell) = row.get(index).filter(|cell| display_width(&cell.text) > width) else {
             continue;
         };
-        let indent = if index == 0 { NAME_INDENT } else { "" };
-        let lines = textwrap::wrap(&cell.text, Options::new(width).subsequent_indent(indent));
+        let lines =
+            textwrap::wrap(&cell.text, Options::new(width).subsequent_indent(indent_of(index)));
         rows.resize(rows.len().max(lines.len()), vec![TerminalCell::default(); row.len()]);
         for (cells, line) in rows.iter_mut().zip(lines) {
             cells[index] = TerminalCell::new(&line, cell.tone);
@@ -365,30 +365,6 @@ pub fn truncate_to_width(text: &str, width: usize) -> String {
         }
     }
     out + "…"
-}
-
-/// Truncates one of several texts. If another one would then look the same, the text that they
-/// share is removed from its beginning.
-fn truncate_distinctly<'a>(text: &str, all: impl Iterator<Item = &'a str>, width: usize) -> String {
-    let short = truncate_to_width(text, width);
-    if short == text {
-        return short;
-    }
-    let similar = all.filter(|other| *other != text && truncate_to_width(other, width) == short);
-    let shared_bytes = |other: &str| {
-        text.chars()
-            .zip(other.chars())
-            .take_while(|(a, b)| a == b)
-            .map(|(a, _)| a.len_utf8())
-            .sum::<usize>()
-    };
-    let Some(shared) = similar.map(shared_bytes).max() else { return short };
-    let word_start =
-        text[..shared].rfind([' ', '/', ':', '-', '_', '?', '=']).map_or(0, |at| at + 1);
-    // The first character that differs must fit between two ellipses.
-    let start =
-        if display_width(&text[word_start..shared]) + 3 <= width { word_start } else { shared };
-    truncate_to_width(&format!("…{}", &text[start..]), width)
 }
 
 #[cfg(test)]
@@ -500,21 +476,6 @@ mod tests {
         assert_eq!(
             replace_control_chars_with_spaces("a\x1b[31mb\r\n\u{202e}c\u{9b}"),
             "a [31mb  c "
-        );
-    }
-
-    #[test]
-    fn truncated_texts_stay_distinct() {
-        let texts =
-            ["GET http://host:9001/health", "GET http://host:9002/health", "a long heading"];
-        assert_eq!(
-            texts.map(|text| truncate_distinctly(text, texts.into_iter(), 12)),
-            ["…9001/health", "…9002/health", "a long head…"]
-        );
-        let texts = ["solonsmarthttp", "solonsmartjetty", "solonsmartjdkhttp", "solonvertx"];
-        assert_eq!(
-            texts.map(|text| truncate_distinctly(text, texts.into_iter(), 5)),
-            ["…http", "…etty", "…dkh…", "…ver…"]
         );
     }
 }
