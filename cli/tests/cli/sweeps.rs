@@ -37,7 +37,7 @@ fn two_sweeps_compare_row_by_row() {
     assert!(
         markdown.contains("v2: reads up to ")
             && markdown.contains(" slower throughout.")
-            && markdown.lines().count() <= 50
+            && markdown.lines().take_while(|line| !line.starts_with("<details>")).count() <= 15
             && markdown.split("<details>").next().unwrap().matches(" clients | ").count() == 3,
         "{markdown}"
     );
