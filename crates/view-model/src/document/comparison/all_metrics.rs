@@ -57,7 +57,8 @@ impl<'a> AllMetrics<'a> {
         let runs = self.input.runs;
         let redirected = runs.iter().map(|run| {
             let total = &run.total;
-            (total.issued > 0)
+            // Another tool's file may not count redirects.
+            (total.redirected > 0 || total.issued > 0 && run.file.source.is_none())
                 .then(|| format_percent(total.redirected as f64 / total.issued as f64))
         });
         rows.extend(row_without_changes("redirected", redirected.collect()));
