@@ -60,12 +60,10 @@ pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsVal
     let board_height =
         TILES_HEIGHT + charts.map(|scene| scene.height + LINE_GAP).fold(0.0, f64::max);
 
-    let clusters = document
-        .enlarged
-        .is_none()
-        .then(|| draw_clusters(document, &painter))
-        .flatten()
-        .unwrap_or_default();
+    // They are of whole runs, whatever the filter.
+    let has_clusters = document.enlarged.is_none() && !document.is_filtered;
+    let clusters =
+        has_clusters.then(|| draw_clusters(document, &painter)).flatten().unwrap_or_default();
     let clusters_top = top + board_height + COLUMN_PADDING;
     let bottom =
         clusters.iter().map(|scene| clusters_top + scene.height).fold(top + board_height, f64::max);
