@@ -137,8 +137,9 @@ pub(super) fn trend_board(trend: &RunTrend, percentile: Percentile) -> Vec<Board
     let tests = trend.tests();
     let of_step = |test: &&Vec<usize>| step.is_none_or(|step| test.contains(&step.run_after));
     let last = tests.iter().filter(of_step).filter_map(|test| test.last().copied()).max();
-    let test_name =
-        last.filter(|_| tests.len() > 1).map(|run| format!("of “{}”", trend.short_label(run)));
+    let test_name = last
+        .filter(|_| tests.len() > 1)
+        .map(|run| format!("of “{}”, last run", trend.test_label(run, &tests)));
     let lasting = step.filter(|step| trend.lasts(step));
     let column = |metric: &Metric| {
         let judged =
@@ -333,9 +334,9 @@ mod tests {
             card_of(&file)
         };
         let document = document_of([10, 10, 10, 10, 80, 80, 80, 80].map(card));
-        assert!(document.headline.text.contains("“GET /pay” p50 8.0× slower"), "{document:?}");
-        assert!(tiles(&document)[1].starts_with("GET /pay p50: 10.0 → 80.0 ms"), "{document:?}");
-        assert_eq!(charted(&document.board[1], 1)[3..5], ["10.0 ms", "80.0 ms"]);
+        assert!(document.headline.text.contains("“GET /pay” 8.0× slower"), "{document:?}");
+        assert!(tiles(&document)[1].starts_with("GET /pay p50: 10.0 → 80.1 ms"), "{document:?}");
+        assert_eq!(charted(&document.board[1], 1)[3..5], ["10.0 ms", "80.1 ms"]);
     }
 
     #[test]
@@ -345,7 +346,7 @@ mod tests {
         let slowing = [20, 20, 20, 20, 60, 60, 60, 60].map(card);
         let document = document_of(slowing.into_iter().flat_map(|run| [run, other.clone()]));
         assert!(tiles(&document)[0].contains("20.0 → 60.0"), "{document:?}");
-        assert_eq!(tiles(&document)[1], "Throughput of “Run 15”: 40.0/s");
+        assert_eq!(tiles(&document)[1], "Throughput of “Run 15”, last run: 40.0/s");
         let legend = document.board[0].chart.clone().unwrap().chart.unwrap().unwrap().legend();
         assert!(legend.len() >= 2 && legend[0].color != legend[1].color, "{legend:?}");
     }

@@ -230,6 +230,14 @@ impl RunTrend {
         tests
     }
 
+    /// A test has the name of its `latest` run, unless another of the `tests` has that too.
+    pub(crate) fn test_label(&self, latest: usize, tests: &[Vec<usize>]) -> String {
+        let name = &self.runs[latest].card.name;
+        let of_others = tests.iter().filter_map(|test| test.last()).filter(|run| **run != latest);
+        let is_shared = of_others.map(|run| &self.runs[*run].card.name).any(|other| other == name);
+        if is_shared { self.short_label(latest) } else { name.clone() }
+    }
+
     /// Runs without a start time keep their order.
     pub(crate) fn from_compared_runs(runs: &[&RunView], names: &[String]) -> RunTrend {
         let card = |(index, (run, name)): (usize, (&&RunView, &String))| LibraryCard {
@@ -333,7 +341,7 @@ impl RunTrend {
         let tests = self.tests();
         for (index, test) in tests.iter().enumerate() {
             let label = match test.last().filter(|_| tests.len() > 1) {
-                Some(latest) => self.short_label(*latest),
+                Some(latest) => self.test_label(*latest, &tests),
                 None => self.labels.apply_to(&metric.name),
             };
             chart = chart.with_series(self.series_of(
@@ -552,6 +560,7 @@ mod tests {
     use fwit_analysis::judgement::{Scope, Statistic};
     use fwit_analysis::run::intervals::{IntervalEstimate, RunIntervalEstimates};
     use fwit_analysis::run::sample::sample_run_view;
+    use fwit_run_file::membership::TestMembership;
 
     use super::*;
 
@@ -559,6 +568,7 @@ mod tests {
     fn card_for_day(day: usize, clients: usize) -> LibraryCard {
         let mut view = sample_run_view(&format!("r{day}"), 1.0 + day as f64 / 10.0);
         view.file.started_at = format!("2026-11-{:02}T10:00:00Z", day + 1);
+        view.file.test = Some(TestMembership::new("nightly".into()));
         view.file.plan.name = day.to_string();
         view.file.plan.seed = day as u64;
         view.file.plan.load.clients = clients as u32;
