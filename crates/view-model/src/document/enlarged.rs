@@ -27,7 +27,7 @@ impl Document {
         let spare = self.board.len()..self.board.len() + self.spare_columns.len();
         // Two percentiles share a subject, and the one that has lost its place is among the spare ones.
         let mut candidates = [view.column].into_iter().chain(spare).chain(0..self.board.len());
-        candidates.find(has_subject).or(self.column(view.column).map(|_| view.column))
+        candidates.find(has_subject).or((view.column < self.board.len()).then_some(view.column))
     }
 
     /// For a picture or a report, which have no state of their own.
