@@ -21,7 +21,7 @@ pub(super) fn document_of_figures(
         false => (figures, Vec::new()),
     };
     let mut lists = Vec::from_iter(figures.table.parts().map(|part| part.metrics.clone()));
-    lists.push(further_metrics(input, &figures, of_details, &lists.concat()));
+    lists.push(further_metrics(input, &figures, &of_details, &lists.concat()));
 
     // The table of single runs has no dimensions.
     let Grouping { dimensions, .. } = input.grouping.unwrap_or(grouping);
@@ -50,7 +50,7 @@ pub(super) fn document_of_figures(
 fn further_metrics(
     input: ComparisonInput,
     figures: &Figures,
-    of_details: Vec<Metric>,
+    of_details: &[Metric],
     known: &[Metric],
 ) -> Vec<Metric> {
     let mut candidates = Vec::from_iter(figures.details.iter().flat_map(|it| it.metrics.clone()));
@@ -63,7 +63,7 @@ fn further_metrics(
         (0..rows).any(|row| (0..groups).any(|group| figures.has_value(row, group, metric)))
     };
     let mut further = Vec::new();
-    for metric in candidates.iter().chain(&of_details).map(|metric| figures.resolve(metric)) {
+    for metric in candidates.iter().chain(of_details).map(|metric| figures.resolve(metric)) {
         if !known.contains(&metric) && !further.contains(&metric) && has_value(&metric) {
             further.push(metric);
         }
