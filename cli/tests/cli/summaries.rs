@@ -129,15 +129,15 @@ fn the_details_have_every_section_with_text() {
 #[test]
 fn the_csv_of_a_pair_has_the_rows_and_intervals_of_the_text() {
     let folder = TempDir::new().unwrap();
-    run(&folder, "run 'busy leader' -c 8 -z 30s -o a.json");
-    run(&folder, "run 'busy leader' -c 32 -z 30s -o b.json");
+    run(&folder, "run 'busy leader' -c 8 -z 60s -o a.json");
+    run(&folder, "run 'busy leader' -c 16 -z 60s -o b.json");
     let csv = run(&folder, "compare a.json b.json --csv");
     let text = run(&folder, "compare a.json b.json --details");
     let mut lines = csv.lines().map(|line| Vec::from_iter(line.rsplit(',')));
     let header = lines.next().unwrap();
     let rows = Vec::from_iter(lines);
     let column = |name: &str| header.iter().position(|known| *known == name).unwrap();
-    for metric in ["p50", "p99", "throughput", "“get” p99", "“set” throughput"] {
+    for metric in ["p50", "p99", "throughput", "“get” p95", "“set” throughput"] {
         let row = rows.iter().rfind(|row| row[column("metric")] == metric).expect(metric);
         let [typical, low, ratio, high] = ["typical", "ratio_low", "ratio", "ratio_high"]
             .map(|name| row[column(name)].parse::<f64>().unwrap_or_else(|_| panic!("{row:?}")));

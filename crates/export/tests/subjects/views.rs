@@ -25,7 +25,7 @@ use fwit_test_support::test_run::TestRun;
 use fwit_view_model::document::RunFilters;
 use fwit_view_model::document::live::{LiveInput, live_document};
 use fwit_view_model::document::run::run_document;
-use fwit_view_model::page::view_state::EnlargedView;
+use fwit_view_model::page::view_state::{ChartSubject, EnlargedView};
 
 use super::*;
 
@@ -356,7 +356,7 @@ fn run_with_two_reads(seed: u64, read_from: &str) -> RunFile {
         node["distance"]["jitter_ms"] = json!(4);
     }
     plan["load"]["duration_s"] = json!(60);
-    plan["mix"] = json!({ "get": 3, "cache_get": 1, "set": 1 });
+    plan["mix"] = json!({ "get": 3, "blob_get": 1, "set": 1 });
     plan["read_from"] = json!(read_from);
     plan["seed"] = json!(seed);
     record_simulation(&plan).file
@@ -387,14 +387,20 @@ fn a_link_has_the_exact_medians_of_groups_or_marks_them() {
         (tiles(&screen), &screen.headline, &screen.facts)
     );
 
-    // The reader chooses another filter.
+    // The reader chooses another filter. Its figures are exact until the seconds must be coarse.
     let zoom = RunSelection { seconds: Some(ZOOM_S), ..RunSelection::default() };
-    let options = LinkOptions { max_chars: 2 * max_chars, ..options };
-    let file = decode_run_link(&encode_run_link(&files[0], &options).unwrap()).unwrap();
-    let part = build_selection_view(&file, &zoom);
-    let filters = RunFilters { selection: Some(&part), ..RunFilters::default() };
-    let tile = &tiles(&run_document(&build_run_view(&file), filters))[0];
-    assert!(tile.contains(": ≈") && tile.contains(" or "), "{tile} {:?}", file.left_out);
+    let zoomed_tile = |file: &RunFile| {
+        let part = build_selection_view(file, &zoom);
+        let filters = RunFilters { selection: Some(&part), ..RunFilters::default() };
+        tiles(&run_document(&build_run_view(file), filters)).remove(0)
+    };
+    let mut ever_shorter = (5..=21).rev().map(|thousands| {
+        let options = LinkOptions { max_chars: 1_000 * thousands, ..options.clone() };
+        decode_run_link(&encode_run_link(&files[0], &options).unwrap()).unwrap()
+    });
+    assert_eq!(zoomed_tile(&ever_shorter.next().unwrap()), zoomed_tile(&files[0]));
+    let tile = zoomed_tile(&ever_shorter.find(|file| file.series.coarse.is_some()).unwrap());
+    assert!(tile.contains(": ≈") && tile.contains(" or "), "{tile}");
 }
 
 #[test]
@@ -410,7 +416,9 @@ fn an_enlarged_chart_stays_when_a_filter_gives_its_column_away() {
     };
     assert_ne!(title(&whole, whole.enlarge(0)), title(&part, part.enlarge(0)));
     assert_eq!(title(&part, whole.enlarge(0)), title(&whole, whole.enlarge(0)));
-    assert_eq!(title(&whole, part.enlarge(1)), "Write latency over time");
+    let subject = Some(ChartSubject::Latency(Some(OperationKind::Write)));
+    let of_writes = EnlargedView { column: 1, subject, ..EnlargedView::default() };
+    assert_eq!(title(&whole, of_writes), "Write latency over time");
 }
 
 #[test]
