@@ -246,7 +246,11 @@ fn a_trial_sends_one_request_and_shows_both_sides() {
 fn an_experiment_compares_urls_or_the_variants_of_a_yaml_file() {
     let fixture = Fixture::new();
     let text = fixture.succeed("experiment URL/v1 URL/v2 --rate 50 --pairs 2 --period 2 --no-save");
-    assert!(text.contains("…v1") && text.contains("…v2") && !text.contains("write p50"), "{text}");
+    let header = text.lines().find(|line| line.starts_with("Metric")).expect(&text);
+    assert!(
+        header.contains("/v1") && header.contains("/v2") && !text.contains("write p50"),
+        "{text}"
+    );
     assert_eq!(
         Vec::from_iter(fixture.log().into_iter().map(|(request, _)| request)),
         ["GET /v1", "GET /v2"]
