@@ -553,6 +553,43 @@ fn a_redirect_to_a_trusted_origin_goes_without_credentials() {
 }
 
 #[test]
+fn a_trusted_origin_gets_credentials_only_as_the_leader() {
+    let hint = json!({ "hint": { "pointer": "/leader" } });
+    let leader = json!({ "request": { "method": "GET", "path": "/status" }, "leads": { "pointer": "/leads", "is": true } });
+    let status = json!({ "leader": leader });
+    for (fields, path, is_hinted, is_reached, is_leader) in [
+        (&hint, "/file", false, true, false),
+        (&hint, "/read", false, true, false),
+        (&hint, "/read", true, true, true),
+        (&status, "/file", false, false, false),
+        (&status, "/read", false, true, true),
+    ] {
+        let (api, other) = (RestApi::default(), RestApi::default());
+        let (url, other_url) = (api.serve(), other.serve());
+        let location = format!("{other_url}{path}");
+        let redirect = json!({ "location": location, "leader": is_hinted.then_some(&other_url) });
+        api.respond_instead(move |request, _| match &*request.path {
+            "/status" => Some((200, json!({ "leads": true }))),
+            "/read" => Some((if is_hinted { 421 } else { 307 }, redirect.clone())),
+            _ => None,
+        });
+        let mut plan = fwit_test_support::rest_api::read_plan(&url, "/read", 1);
+        let protocol = plan["cluster"]["custom"].as_object_mut().unwrap();
+        protocol.extend(fields.as_object().unwrap().clone());
+        let folder = TempDir::new().unwrap();
+        fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
+        let flags = format!("{} -n 4 --trust {other_url}", shell_words::join(HEADER_FLAGS));
+        let printed = crate::run_line(folder.path(), &format!("run plan.json --native {flags}"));
+
+        let context = format!("{fields}, {path}, {is_hinted}: {printed:?}");
+        let received = &other.state().requests;
+        assert!(!api.state().requests_to("GET", "/read").is_empty(), "{context}");
+        assert_eq!(!received.is_empty(), is_reached, "{context}");
+        assert_eq!(!secrets_in(&format!("{received:?}")).is_empty(), is_leader, "{context}");
+    }
+}
+
+#[test]
 fn an_experiment_is_resumed_with_its_kept_values_and_the_supplied_credentials() {
     const CODE: &str = "Zk3vQ9xL+2mN8pR4tW7yB%3D%3D";
     let api = RestApi::default();

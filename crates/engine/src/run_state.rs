@@ -206,11 +206,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             session,
             transport,
             clock,
+            topology: &self.routing.topology,
             rng,
             identity,
             cookies: &identity.cookies,
             keeps_cookies: protocol.keeps_cookies(),
             is_client_step: false,
+            is_anonymous: false,
         }
     }
 

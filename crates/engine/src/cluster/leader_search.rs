@@ -34,6 +34,13 @@ pub(crate) enum StatusWait {
     AllNodes,
 }
 
+/// As what a response names an address. Outside the plan's nodes, only the leader gets credentials.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum NamedAs {
+    Leader,
+    RedirectTarget,
+}
+
 /// Searches for the leader. One that the plan lacks becomes a node only if requests may go to its
 /// origin.
 #[derive(Debug)]
@@ -281,10 +288,20 @@ impl<'a, T: Transport, C: Clock> LeaderSearch<'a, T, C> {
         Some(leader)
     }
 
-    /// The leader that the status of `reporting_node` names by its base URL. If the plan does not
-    /// have it, it is added, provided that requests may go there.
-    pub(crate) fn leader_node_from_url(&self, url: &str, reporting_node: u16) -> Option<u16> {
-        self.find_or_add_leader_node(&BaseUrl::parse(url).ok()?, None, reporting_node)
+    /// The leader that the status of `reporting_node` names by its base URL.
+    fn leader_node_from_url(&self, url: &str, reporting_node: u16) -> Option<u16> {
+        self.named_node(&BaseUrl::parse(url).ok()?, NamedAs::Leader, reporting_node)
+    }
+
+    /// The node at a base URL that a response of `reporting_node` names. If the plan does not have
+    /// it, it is added, provided that requests may go there.
+    pub(crate) fn named_node(
+        &self,
+        base: &BaseUrl,
+        role: NamedAs,
+        reporting_node: u16,
+    ) -> Option<u16> {
+        self.find_or_add_node(base, None, role, reporting_node)
     }
 
     /// The node at the URL to which `redirecting_node` redirected a request. If the plan does not
@@ -297,22 +314,31 @@ impl<'a, T: Transport, C: Clock> LeaderSearch<'a, T, C> {
         redirecting_node: u16,
     ) -> Option<u16> {
         let base = self.routing.topology.borrow().base_url_from_response_url(url, path).ok()?;
-        self.find_or_add_leader_node(&base, served_by, redirecting_node)
+        self.find_or_add_node(&base, served_by, NamedAs::Leader, redirecting_node)
     }
 
-    fn find_or_add_leader_node(
+    fn find_or_add_node(
         &self,
         base: &BaseUrl,
         served_by: Option<&str>,
+        role: NamedAs,
         reporting_node: u16,
     ) -> Option<u16> {
         let mut planned = self.plan.cluster.nodes.iter();
         if let Some(node) = planned.position(|node| node.admin.as_ref() == Some(base)) {
             return Some(node as u16);
         }
+        let topology = &self.routing.topology;
+        // A server without credentials can't obtain them by naming a leader.
+        let is_leader =
+            role == NamedAs::Leader && !topology.borrow().is_anonymous_node(reporting_node);
         // Requests to a known node use the node's own address, and not the one that was found.
-        if let Some(known) = self.routing.topology.borrow().find_node(base, served_by) {
-            return self.routing.topology.borrow().can_be_leader(known).then_some(known);
+        let known = topology.borrow().find_node(base, served_by);
+        if let Some(known) = known {
+            if is_leader {
+                topology.borrow_mut().set_anonymous(known, false);
+            }
+            return topology.borrow().can_be_leader(known).then_some(known);
         }
         if !self.routing.trust.borrow().is_allowed(base) {
             self.routing.trust.borrow_mut().record_untrusted_leader(
@@ -323,12 +349,12 @@ impl<'a, T: Transport, C: Clock> LeaderSearch<'a, T, C> {
         }
         let name =
             served_by.filter(|name| !name.is_empty()).map_or_else(|| base.to_string(), Into::into);
-        let (node, new) = self
-            .routing
-            .topology
+        let (node, new) = topology
             .borrow_mut()
             .find_or_add_node(base, Some(&self.session.redactor().redact(&name.into())))?;
         if new {
+            let is_anonymous = !is_leader && !self.plan.cluster.is_at_node(base);
+            topology.borrow_mut().set_anonymous(node, is_anonymous);
             self.routing.permits.add_address(self.transport.concurrency_limits().per_address);
             self.recording.recorder.borrow_mut().add_node(self.routing.node_name(node));
         }

@@ -32,6 +32,9 @@ pub struct TopologyNode {
     pub addresses: Vec<usize>,
     /// Whether it was added during the run.
     pub discovered: bool,
+    /// Whether requests go to it without credentials: a redirect has led to its origin, which is
+    /// neither that of a planned node nor named as the leader's.
+    is_anonymous: bool,
     /// Whether it is the leader according to the last search. `None` if that has not shown it.
     pub leads: Option<bool>,
     /// Whether it has ever responded. `Some(false)` after a failure without any response.
@@ -79,6 +82,7 @@ impl ClusterTopology {
             url,
             addresses,
             discovered,
+            is_anonymous: false,
             leads: None,
             has_responded: None,
             assigned_clients: 0,
@@ -92,6 +96,21 @@ impl ClusterTopology {
         if let Some(entry) = self.nodes.get_mut(usize::from(node)) {
             entry.addresses.push(address);
         }
+    }
+
+    pub(super) fn set_anonymous(&mut self, node: u16, is_anonymous: bool) {
+        if let Some(entry) = self.nodes.get_mut(usize::from(node)) {
+            entry.is_anonymous = is_anonymous;
+        }
+    }
+
+    pub(super) fn is_anonymous_node(&self, node: u16) -> bool {
+        self.nodes.get(usize::from(node)).is_some_and(|node| node.is_anonymous)
+    }
+
+    /// Whether requests to this address go without credentials.
+    pub(crate) fn is_anonymous_address(&self, address: usize) -> bool {
+        self.addresses.get(address).is_some_and(|address| self.is_anonymous_node(address.node))
     }
 
     /// Records the role in a node's status. `None` without a status, or if that has no role.

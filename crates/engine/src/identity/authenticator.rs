@@ -22,6 +22,7 @@ use fwit_stats::random::RandomStream;
 
 use super::cookies::SharedJar;
 use super::state::Identity;
+use crate::cluster::topology::ClusterTopology;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
 use crate::start_error::RunStartError;
 use crate::workload::session::WorkloadSession;
@@ -68,6 +69,7 @@ pub(crate) struct Authenticator<'a, T, C> {
     pub(crate) session: &'a WorkloadSession,
     pub(crate) transport: &'a T,
     pub(crate) clock: &'a C,
+    pub(crate) topology: &'a RefCell<ClusterTopology>,
     /// For the generated values of logins.
     pub(crate) rng: &'a RefCell<RandomStream>,
     pub(crate) identity: &'a Identity,
@@ -76,6 +78,8 @@ pub(crate) struct Authenticator<'a, T, C> {
     pub(crate) keeps_cookies: bool,
     /// Whether the requests belong to a client's setup or teardown, which the run's key authorizes.
     pub(crate) is_client_step: bool,
+    /// Whether the requests go without credentials, whatever their address.
+    pub(crate) is_anonymous: bool,
 }
 
 // Deriving these would require them of the transport and the clock.
@@ -126,7 +130,7 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         call: &TransportRequest<'_>,
     ) -> Result<TransportResponse, TransportError> {
         self.session.count_sent_request();
-        if self.plan.cluster.withholds_credentials_from(call.base) {
+        if self.is_anonymous || self.topology.borrow().is_anonymous_address(call.address) {
             return Box::pin(self.send_anonymously(call)).await;
         }
         let adds_headers = self.session.has_credentials(self.protocol)

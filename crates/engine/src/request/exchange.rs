@@ -29,6 +29,8 @@ pub(crate) const MAX_REDIRECTS: u32 = 5;
 pub(crate) struct MovedRequest {
     pub node: u16,
     pub origin: String,
+    /// Whether it goes without credentials, because it has left the nodes and their leader.
+    pub is_anonymous: bool,
     pub http: ProtocolRequest<'static>,
     /// The captured headers of the redirect. Its `Location` often has a new item's ID.
     pub headers: ForeignHeaders,

@@ -18,6 +18,7 @@ use super::redirect_rules::{ReachedPage, redirect_target_label};
 use super::redirects::RedirectResolver;
 use super::write_effect::may_have_taken_effect;
 use crate::environment::{Clock, RedirectMode, ResponseProgress, Transport, TransportRequest};
+use crate::identity::authenticator::Authenticator;
 use crate::identity::cookies::append_cookies;
 use crate::identity::state::CredentialReaction;
 use crate::load::request_log::{LoggedRequest, RequestOrigin, ResponseDetails};
@@ -46,7 +47,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         for redirects in 0.. {
             let address = hop.permit.address_index();
             let base = self.base_url_for_hop(operation, exchange.node, address);
-            let auth = self.auth_for_request(request);
+            let is_anonymous = moved.as_ref().is_some_and(|moved| moved.is_anonymous);
+            let auth = Authenticator { is_anonymous, ..self.auth_for_request(request) };
             let (base, http) = match (&moved, &request.url_target) {
                 (Some(moved), _) => (&*moved.origin, &moved.http),
                 (None, None) => (&*base, &request.http),
@@ -108,7 +110,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             );
             drop(hop.permit);
             let next = exchange.reply().filter(|_| redirects < MAX_REDIRECTS).and_then(|reply| {
-                self.redirects().moved_request(request, exchange.node, base, http, reply)
+                self.redirects().moved_request(
+                    request,
+                    exchange.node,
+                    base,
+                    http,
+                    is_anonymous,
+                    reply,
+                )
             });
             let can_follow = next.is_some()
                 || (!is_followed && self.redirects().try_following_in_browser(request, &exchange));
@@ -124,7 +133,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 moved = None;
                 // Rare paths are boxed, so that their state is not copied for every request.
                 let search = async {
-                    self.redirects().find_next_hop_node(&mut exchange, redirects, issued).await
+                    self.redirects()
+                        .find_next_hop_node(request, &mut exchange, redirects, issued)
+                        .await
                 };
                 Box::pin(search).await
             } else {

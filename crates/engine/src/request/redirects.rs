@@ -10,7 +10,7 @@ use super::exchange::{Exchange, MAX_REDIRECTS, MovedRequest, OperationRequest};
 use super::redirect_rules::{
     ends_with_path, is_same_request, method_after_redirect, redirected_request,
 };
-use crate::cluster::leader_search::LeaderSearch;
+use crate::cluster::leader_search::{LeaderSearch, NamedAs};
 use crate::environment::{Clock, Transport, TransportError, TransportResponse};
 use crate::run_state::SharedRunState;
 
@@ -32,6 +32,7 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
     /// If there is no next node. Contains the reason, if the node's response does not state it.
     pub async fn find_next_hop_node(
         &self,
+        request: &OperationRequest<'_>,
         exchange: &mut Exchange,
         hop: u32,
         issued: Micros,
@@ -45,7 +46,7 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
                 "redirected {MAX_REDIRECTS} times, and then again by {name}"
             )));
         }
-        let hinted = self.hinted_leader(node, reply);
+        let hinted = exchange.reply().and_then(|reply| self.named_node(node, &request.http, reply));
         exchange.was_redirected |= hop == 0 && (redirected || hinted.is_some());
         if let Some(leader) = hinted {
             return Ok(leader);
@@ -96,21 +97,38 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         )
     }
 
-    /// The leader that a node names in its rejection.
-    fn hinted_leader(
+    /// The other node that a redirect or a rejection names for the same request.
+    fn named_node(
         &self,
         node: u16,
-        reply: &Result<Option<TransportResponse>, TransportError>,
+        request: &ProtocolRequest<'_>,
+        reply: &TransportResponse,
     ) -> Option<u16> {
-        let Ok(Some(reply)) = reply else { return None };
-        let named = reply
-            .leader
-            .as_ref()
-            .or(reply.leader_hint.as_ref())
-            .map(|url| url.unmasked().to_owned());
-        let hint =
-            named.or_else(|| self.run.protocol.extract_leader_hint(reply.unmasked_text()))?;
-        self.leader_search.leader_node_from_url(&hint, node).filter(|leader| *leader != node)
+        let is_for_request =
+            reply.location.as_ref().is_none_or(|to| is_same_request(to.unmasked(), request));
+        let redirected = reply.leader.as_ref().and_then(|url| BaseUrl::parse(url.unmasked()).ok());
+        let base = redirected
+            .filter(|base| is_for_request || self.run.plan.cluster.is_at_node(base))
+            .or_else(|| self.hinted_leader(reply))?;
+        let role = match self.run.protocol.supports_leader_discovery() {
+            true => NamedAs::Leader,
+            false => self.role_by_hint(&base, reply),
+        };
+        self.leader_search.named_node(&base, role, node).filter(|next| *next != node)
+    }
+
+    /// The address in the protocol's `hint`.
+    fn hinted_leader(&self, reply: &TransportResponse) -> Option<BaseUrl> {
+        let in_header = reply.leader_hint.as_ref().map(|url| url.unmasked().to_owned());
+        let in_body = || self.run.protocol.extract_leader_hint(reply.unmasked_text());
+        BaseUrl::parse(&in_header.or_else(in_body)?).ok()
+    }
+
+    fn role_by_hint(&self, base: &BaseUrl, reply: &TransportResponse) -> NamedAs {
+        match self.hinted_leader(reply) {
+            Some(leader) if leader.without_path() == base.without_path() => NamedAs::Leader,
+            _ => NamedAs::RedirectTarget,
+        }
     }
 
     /// Why an API without a leader has failed with a redirect. `None` if the redirect names another
@@ -165,35 +183,49 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
     }
 
     /// The request that follows an ordinary redirect from `node`. Only without a leader, it may go
-    /// to another trusted origin.
+    /// to another trusted origin. `was_anonymous` says whether `request` went without credentials.
     pub fn moved_request(
         &self,
         first: &OperationRequest<'_>,
         node: u16,
         base: &str,
         request: &ProtocolRequest<'_>,
+        was_anonymous: bool,
         reply: &TransportResponse,
     ) -> Option<Box<MovedRequest>> {
         let operation = first.operation;
         let location = reply.location.as_ref()?.unmasked();
         let (origin, path) = split_origin_and_path(location)?;
         let keeps_cookies = first.keeps_cookies(&self.run.protocol);
+        let other_origin = match split_origin_and_path(base)?.0 == origin {
+            true => None,
+            false => {
+                let other = BaseUrl::parse(origin).ok()?;
+                Some((self.role_by_hint(&other, reply), other))
+            }
+        };
+        let is_anonymous = other_origin.as_ref().map_or(was_anonymous, |(role, other)| {
+            *role != NamedAs::Leader && !self.run.plan.cluster.is_at_node(other)
+        });
         // Another node gets the request with its own query, but that may have a key.
         let leaves_query_behind = || {
-            request.path.contains('?')
+            is_anonymous
+                && request.path.contains('?')
                 && !path.contains('?')
                 && is_same_request(location, request)
-                && self.run.plan.cluster.withholds_credentials_from(origin)
         };
         let method = method_after_redirect(base, request, reply.status, location, keeps_cookies)
             .or_else(|| leaves_query_behind().then_some(request.method))?;
         let keeps_body = method == request.method;
-        let is_same_origin = split_origin_and_path(base)?.0 == origin;
-        let may_name_leader = !is_same_origin || !keeps_body || ends_with_path(location, request);
+        let may_name_leader =
+            other_origin.is_some() || !keeps_body || ends_with_path(location, request);
         if self.run.protocol.supports_leader_discovery() && may_name_leader {
             return None;
         }
-        let node = if is_same_origin { node } else { self.node_at_trusted_origin(origin, node)? };
+        let node = match other_origin {
+            Some((role, other)) => self.node_at_trusted_origin(&other, role, node)?,
+            None => node,
+        };
         let mut http = redirected_request(request, method, path);
         // As in curl, a `Host` header of the plan applies only to its own host.
         let host = |origin| BaseUrl::parse(origin).map(|url| url.host().to_owned());
@@ -204,15 +236,16 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         Some(Box::new(MovedRequest {
             node,
             origin: origin.into(),
+            is_anonymous,
             http,
             headers: if keeps_headers { reply.headers.clone() } else { ForeignHeaders::default() },
         }))
     }
 
     /// An untrusted origin is no leader here, so it is not reported as one.
-    fn node_at_trusted_origin(&self, origin: &str, from: u16) -> Option<u16> {
-        let is_trusted = self.run.routing.trust.borrow().is_allowed(&BaseUrl::parse(origin).ok()?);
-        is_trusted.then(|| self.leader_search.leader_node_from_url(origin, from))?
+    fn node_at_trusted_origin(&self, origin: &BaseUrl, role: NamedAs, from: u16) -> Option<u16> {
+        let is_trusted = self.run.routing.trust.borrow().is_allowed(origin);
+        is_trusted.then(|| self.leader_search.named_node(origin, role, from))?
     }
 
     /// Whether a response may be passed on to the node that it names, with the operation's own

@@ -151,16 +151,10 @@ impl ClusterConfig {
         self.node_addresses().chain(&self.trusted_origins).map(BaseUrl::without_path).collect()
     }
 
-    /// Whether credentials must not go to a base URL. A trusted origin gets them only as the leader,
-    /// or with the login.
-    pub fn withholds_credentials_from(&self, base: &str) -> bool {
-        let is_at_node = |base: BaseUrl| {
-            let origin = base.without_path();
-            self.node_addresses().any(|address| address.without_path() == origin)
-        };
-        !self.trusted_origins.is_empty()
-            && !self.protocol.names_leader()
-            && !BaseUrl::parse(base).is_ok_and(is_at_node)
+    /// Whether a base URL has the origin of one of the nodes' addresses.
+    pub fn is_at_node(&self, base: &BaseUrl) -> bool {
+        let origin = base.without_path();
+        self.node_addresses().any(|address| address.without_path() == origin)
     }
 
     fn node_addresses(&self) -> impl Iterator<Item = &BaseUrl> {
