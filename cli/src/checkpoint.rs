@@ -44,10 +44,6 @@ impl CheckpointFile {
         self.prefix.is_some()
     }
 
-    pub fn was_written(&self) -> bool {
-        self.path.get().is_some()
-    }
-
     /// The name has the result's ID, so that the next run does not replace the file.
     pub fn write(&self, id: &str, text: &str) {
         let Some(prefix) = &self.prefix else { return };

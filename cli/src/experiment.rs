@@ -11,14 +11,13 @@ use fwit_plan::json;
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::plan::split::check_rate_per_part;
 use fwit_plan::plan::{Plan, validate_plan};
-use fwit_run_file::timeline::RunEndReason;
 use fwit_view_model::library::run_file_name;
 
 use crate::browsers::{self, BrowserOutcomes, BrowserStopHandle};
 use crate::checkpoint::CheckpointFile;
 use crate::ci_reports::{CiReports, ReportedResult};
 use crate::exit::ExitOutcome;
-use crate::experiment_secrets::{KeptValues, apply_secret_flags, require_all_secrets};
+use crate::experiment_secrets::{apply_secret_flags, require_all_secrets};
 use crate::faults::ShellFaultInjector;
 use crate::files::{self, OpenedItem};
 use crate::flags::ExperimentFlags;
@@ -49,8 +48,6 @@ pub fn run_experiment(mut flags: ExperimentFlags, reports: &CiReports) -> Result
     let (mut file, inputs) = load_experiment(&flags)?;
     flags.browsers.data.from_target = inputs;
     apply_design_flags(&mut file, &flags)?;
-    let kept_values = KeptValues::for_experiment(&file);
-    kept_values.restore(&mut file)?;
     require_all_secrets(&file)?;
 
     check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
@@ -67,9 +64,6 @@ pub fn run_experiment(mut flags: ExperimentFlags, reports: &CiReports) -> Result
     let stop = BrowserStopHandle::default();
     let interrupt = stop_load_on_interrupt(&progress, &stop, &faults)?;
 
-    if checkpoint.is_enabled() {
-        kept_values.save(&file);
-    }
     let finished = if file.base.cluster.sim.is_some() {
         simulate::run_simulated_experiment(&file, &interrupt, &progress)
             .map(FinishedExperiment::without_browsers)
@@ -77,17 +71,7 @@ pub fn run_experiment(mut flags: ExperimentFlags, reports: &CiReports) -> Result
         run_natively(&file, &flags, &checkpoint, faults, &interrupt, &progress)
     } else {
         run_in_browsers(&file, &flags, &stop, &progress)
-    };
-    let can_be_resumed = match &finished {
-        Ok(finished) => {
-            finished.file.ended != Some(RunEndReason::Completed) || finished.file.problem.is_some()
-        }
-        Err(_) => checkpoint.was_written() || file.ended.is_some(),
-    };
-    if !can_be_resumed {
-        kept_values.remove();
-    }
-    let finished = finished?;
+    }?;
     progress.finish_and_clear();
     report_result(finished, &flags, &checkpoint, &interrupt, &progress, reports)
 }

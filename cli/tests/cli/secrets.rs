@@ -590,14 +590,14 @@ fn a_trusted_origin_gets_credentials_only_as_the_leader() {
 }
 
 #[test]
-fn an_experiment_is_resumed_with_its_kept_values_and_the_supplied_credentials() {
+fn an_experiment_is_resumed_with_the_flags_that_its_error_lists() {
     const CODE: &str = "Zk3vQ9xL+2mN8pR4tW7yB%3D%3D";
     let api = RestApi::default();
     let url = api.serve();
-    let (folder, state) = (TempDir::new().unwrap(), TempDir::new().unwrap());
+    let folder = TempDir::new().unwrap();
     let command = |args: &[&str]| {
         let mut command = fwit_command(&folder, &[&["experiment", "--native"], args].concat());
-        command.env("XDG_STATE_HOME", state.path()).stdout(Stdio::null());
+        command.stdout(Stdio::null());
         command
     };
     let run_until_first_request = |args: &[&str]| {
@@ -616,18 +616,15 @@ fn an_experiment_is_resumed_with_its_kept_values_and_the_supplied_credentials() 
     run_until_first_request(&[&a, &b, "-c", "1", "-o", "e.json"]);
     let saved = fs::read_to_string(folder.path().join("e.json")).unwrap();
     assert!(!saved.contains("Zk3vQ9xL") && !saved.contains(LITERAL));
-    let mut kept = fs::read_dir(state.path().join("fwit/experiments")).unwrap();
-    assert!(!fs::read_to_string(kept.next().unwrap().unwrap().path()).unwrap().contains(LITERAL));
 
-    let error_of =
-        |args: &[&str]| String::from_utf8(command(args).output().unwrap().stderr).unwrap();
-    let error = error_of(&["e.json"]);
-    assert!(error.contains("password=VALUE") && !error.contains("“code"), "{error}");
-    let secret = ["--secret", "password=Literal7"];
-    assert!(run_until_first_request(&["e.json", secret[0], secret[1]]).ends_with(&query));
-
-    fs::write(folder.path().join("moved.json"), saved.replace("127.0.0.1", "localhost")).unwrap();
-    assert!(error_of(&["moved.json", secret[0], secret[1]]).contains("“code"));
+    let error = String::from_utf8(command(&["e.json"]).output().unwrap().stderr).unwrap();
+    let listed = shell_words::split(&error[error.find("--secret").unwrap()..]).unwrap();
+    let values = ["", CODE, "", "Literal7"];
+    assert_eq!(listed.len(), values.len(), "{error}");
+    let flags = listed.iter().zip(values).map(|(flag, value)| flag.replace("VALUE", value));
+    let args = Vec::from_iter(["e.json".to_owned()].into_iter().chain(flags));
+    let args = Vec::from_iter(args.iter().map(String::as_str));
+    assert!(run_until_first_request(&args).ends_with(&query));
 }
 
 #[test]

@@ -25,8 +25,7 @@ pub use self::mask::{SecretMask, quotable_parts};
 pub(crate) use self::mask_style::is_marked_mask;
 pub use self::mask_style::{HEADER_MASK, fingerprint};
 pub use self::missing::{
-    MissingSecret, describe_missing_secrets, find_missing_secrets, fingerprinted_values,
-    with_secrets,
+    MissingSecret, describe_missing_secrets, find_missing_secrets, with_secrets,
 };
 pub(crate) use self::names::is_secret_segment;
 pub use self::names::{

@@ -1,7 +1,7 @@
 //! The secrets of which a plan has only the masks. A mask is never sent: a plan that has one runs
 //! only after the user has supplied its secret.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::Serialize;
@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::copies::edit_free_texts;
-use super::literals::{SecretVisitor, redact_plan_secrets};
+use super::literals::SecretVisitor;
 use super::mask_style::{
     HEADER_MASK, find_marked_masks, fingerprint_mask, is_marked_mask, is_mask, mark_of_mask,
 };
@@ -76,14 +76,6 @@ pub fn find_missing_secrets(settings: &impl Serialize) -> Vec<MissingSecret> {
     missing
 }
 
-/// The values in these settings that results mask with a fingerprint, each once.
-pub fn fingerprinted_values(settings: &impl Serialize) -> BTreeSet<String> {
-    let mut json = serde_json::to_value(settings).unwrap_or_default();
-    let values = redact_plan_secrets(&mut json).into_iter().map(|secret| secret.value);
-    let masks = find_missing_secrets(&json);
-    values.filter(|value| masks.iter().any(|mask| mask.is_fingerprint_of(value))).collect()
-}
-
 /// Says which secrets must be supplied before any request is sent; `None` if there is no mask.
 pub fn describe_missing_secrets(settings: &impl Serialize) -> Option<String> {
     let missing = find_missing_secrets(settings);
@@ -119,7 +111,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::secret::without_secrets;
+    use crate::secret::{redact_plan_secrets, without_secrets};
 
     fn requests([a, b]: [&str; 2]) -> Value {
         let request = |secret: &str| {
@@ -171,7 +163,6 @@ mod tests {
             },
             "expect": { "contains": format!("hunter-22 at {}x", keys[1]) },
         });
-        assert_eq!(fingerprinted_values(&plan), keys.map(String::from).into());
         let masked = without_secrets(plan.clone());
         let missing = find_missing_secrets(&masked);
         let names = Vec::from_iter(missing.iter().map(|secret| secret.name.as_str()));
