@@ -59,7 +59,7 @@ pub fn failure_message(
 pub(super) fn extract_error_message(text: Option<&ForeignText>, redactor: &Redactor) -> String {
     let Some(text) = text else { return String::new() };
     let body = text.unmasked().trim();
-    if body.starts_with('{')
+    if body.starts_with(['{', '['])
         && body.len() <= MAX_PARSED_BYTES
         && let Ok(json) = fwit_plan::json::parse_json(body.as_bytes())
         && let Some(message) = json_error_message(&json)

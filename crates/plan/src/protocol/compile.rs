@@ -551,7 +551,7 @@ impl ProtocolCompiler {
         let mut rules = self.compile_response_rules(&rules_at, &spec.response_rules);
         rules.extend_from_slice(shared_rules);
         let graphql_rules = spec.graphql_error_rules();
-        rules.extend(graphql_rules.iter().filter_map(|rule| ResponseRule::compile(rule).ok()));
+        rules.extend(graphql_rules.iter().filter_map(ResponseRule::compile_implied));
         let captures: Vec<&CaptureSpec> =
             spec.key_from.iter().chain(spec.capture.values()).collect();
         let expectation = self.with_context(self.operation_context(spec), |compiler| {

@@ -132,7 +132,7 @@ pub fn list_action_names(request: &RequestSpec) -> Vec<String> {
         PROCEDURE_FIELDS.contains(&name.as_str()) || is_call && name == "method"
     });
     let names = action.map(String::from).into_iter().chain(procedures.map(|field| field.value));
-    names.chain(graphql::mutation_name(request)).collect()
+    names.chain(graphql::mutation_names(request)).collect()
 }
 
 fn names_logout(request: &RequestSpec, effect: RequestEffect) -> bool {
@@ -172,6 +172,10 @@ mod tests {
             ("GET /search?query=drop+earrings", json!(null), Read),
             ("POST /search", json!({ "query": "trash can" }), Read),
             ("POST /graphql", json!({ "query": "{ trash { id } }" }), Read),
+            ("POST /graphql", json!([{ "query": "{ a }" }, { "query": "query B { b }" }]), Read),
+            ("POST /graphql", json!([{ "query": "{ a }" }, mutation("addNote")]), Create),
+            ("POST /graphql", json!([mutation("addNote"), mutation("deleteNote")]), Delete),
+            ("POST /graphql", json!([]), Create),
             ("POST /notes/${id}/erase", json!(null), Create),
             ("POST /trash/${id}/comments", json!(null), Create),
             ("POST /orders", json!({ "method": "drop-off" }), Create),

@@ -31,21 +31,21 @@ fn parse_form(text: &str) -> Value {
     Map::from_iter(pairs.map(|(name, value)| (name.into(), decode(value).into()))).into()
 }
 
-/// Whether the parameters have a document, or name one that the server has stored.
-fn has_call(parameters: &Value) -> bool {
-    let fields = match parameters {
-        Value::Array(batch) => return batch.iter().any(has_call),
-        Value::Object(fields) => fields,
-        _ => return false,
-    };
-    if let Some((_, item)) = parse_repetition(fields) {
-        return has_call(item);
+/// The parameters of each call of a batch, or those of the only call.
+fn list_calls(parameters: &Value) -> Vec<&Value> {
+    match parameters {
+        Value::Array(batch) => batch.iter().flat_map(list_calls).collect(),
+        Value::Object(fields) if let Some((_, item)) = parse_repetition(fields) => list_calls(item),
+        call => vec![call],
     }
+}
+
+/// Whether the parameters have a document, or name one that the server has stored.
+fn is_call(parameters: &Value) -> bool {
+    let Some(fields) = parameters.as_object() else { return false };
     let document_id = fields.get("documentId").and_then(Value::as_str);
     find_document(parameters).is_some()
         || fields.contains_key("operationName")
-        // The ID of a stored document is its only other parameter, and its name varies.
-        || fields.contains_key("variables") && fields.len() == 2
         || document_id.is_some_and(|id| id.starts_with("sha256:"))
         || fields.get("extensions").is_some_and(|it| it.to_string().contains("persistedQuery"))
 }
@@ -73,15 +73,23 @@ fn find_mutation(document: &str) -> Option<&str> {
     Some(&document[at..])
 }
 
-/// The first field of its mutation, such as `deleteNote`.
-pub(super) fn mutation_name(request: &RequestSpec) -> Option<String> {
-    let document = find_document(&read_parameters(request))?;
-    Some(find_mutation(&document)?.split('{').nth(1)?.split('(').next()?.trim().into())
+/// The first field of each of its mutations, such as `deleteNote`.
+pub(super) fn mutation_names(request: &RequestSpec) -> Vec<String> {
+    let name_of = |call: &Value| {
+        let document = find_document(call)?;
+        Some(find_mutation(&document)?.split('{').nth(1)?.split('(').next()?.trim().into())
+    };
+    let parameters = read_parameters(request);
+    list_calls(&parameters).into_iter().filter_map(name_of).collect()
 }
 
+/// Whether it is a query, or a batch of only queries.
 pub(super) fn is_query(request: &RequestSpec) -> bool {
-    find_document(&read_parameters(request))
-        .is_some_and(|document| find_mutation(&document).is_none())
+    let parameters = read_parameters(request);
+    let calls = list_calls(&parameters);
+    let has_query =
+        |call: &Value| find_document(call).is_some_and(|it| find_mutation(&it).is_none());
+    !calls.is_empty() && calls.into_iter().all(has_query)
 }
 
 /// The first error of a response, and that of any response in a batch.
@@ -92,7 +100,7 @@ impl OperationSpec {
     /// are none for other requests, or if the operation expects those errors.
     pub fn graphql_error_rules(&self) -> Vec<ResponseRuleSpec> {
         let is_graphql = strip_query(&self.request.path).to_ascii_lowercase().contains("graphql")
-            || has_call(&read_parameters(&self.request));
+            || list_calls(&read_parameters(&self.request)).into_iter().any(is_call);
         let tests_errors = |pointer: &String| {
             let mut steps = pointer.split('/').skip(1);
             steps.find(|step| *step != "*" && step.parse::<usize>().is_err()) == Some("errors")
@@ -141,7 +149,6 @@ mod tests {
             post(json!([{ "query": "query A { a }" }, { "query": "{ b }" }])),
             post(json!({ "$repeat": 2, "item": { "query": "{ a }" } })),
             post(json!({ "operationName": "A" })),
-            post(json!({ "doc_id": "7", "variables": {} })),
             post(json!({ "extensions": { "persistedQuery": { "sha256Hash": "ab" } } })),
             post(json!("query=%7B+a+%7D")),
             get("extensions=%7B%22persistedQuery%22%3A%7B%7D%7D"),
@@ -152,7 +159,12 @@ mod tests {
             assert!(is_rejected(&request, 294, r#"[{"data":1},{"errors":[{}]}]"#), "{request}");
             assert!(!is_rejected(&request, 200, r#"[{"errors":[],"data":{"errors":[1]}}]"#));
         }
-        for request in [post(json!({ "query": "shoes" })), post(json!([1])), get("documentId=7")] {
+        for request in [
+            post(json!({ "query": "shoes" })),
+            post(json!({ "template": "welcome", "variables": {} })),
+            post(json!([1])),
+            get("documentId=7"),
+        ] {
             assert!(!is_rejected(&request, 200, failed), "{request}");
         }
     }

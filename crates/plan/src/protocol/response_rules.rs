@@ -16,8 +16,8 @@ pub struct ResponseRule {
     statuses: HttpStatusRanges,
     when: Option<BodyCondition>,
     class: RequestOutcome,
-    /// The rule as JSON, for messages.
-    text: String,
+    /// The rule as JSON, for messages. `None` if the user has not written it.
+    text: Option<String>,
 }
 
 /// The outcomes that a rule may assign.
@@ -47,7 +47,12 @@ impl ResponseRule {
                 let known: Vec<&str> = RULE_OUTCOMES.iter().map(|c| c.name()).collect();
                 ("class", format!("“{}” is not a class: choose {}", spec.class, known.join(", ")))
             })?;
-        Ok(ResponseRule { statuses, when, class, text: crate::json::to_compact_string(spec) })
+        Ok(ResponseRule { statuses, when, class, text: Some(crate::json::to_compact_string(spec)) })
+    }
+
+    /// Compiles a rule that fwit adds, and that messages therefore don't quote.
+    pub(super) fn compile_implied(spec: &ResponseRuleSpec) -> Option<ResponseRule> {
+        Some(ResponseRule { text: None, ..ResponseRule::compile(spec).ok()? })
     }
 
     /// Whether the rule needs the body text for responses with this status.
@@ -98,7 +103,7 @@ pub(super) fn find_unreachable_rule(rules: &[ResponseRule]) -> Option<&str> {
             .iter()
             .all(|status| decisive.iter().any(|earlier| earlier.statuses.contains(status)))
     };
-    rules.iter().enumerate().find(is_unreachable).map(|(_, rule)| rule.text.as_str())
+    rules.iter().enumerate().find(is_unreachable).and_then(|(_, rule)| rule.text.as_deref())
 }
 
 /// The first rule that accepts responses with a status 2xx, although no later rule refuses any.
@@ -115,7 +120,7 @@ pub(super) fn find_needless_acceptance(rules: &[ResponseRule]) -> Option<&str> {
             && is_for_successes
             && !refusals.any(|later| later.statuses.iter().any(is_success))
     };
-    rules.iter().enumerate().find(is_needless).map(|(_, rule)| rule.text.as_str())
+    rules.iter().enumerate().find(is_needless).and_then(|(_, rule)| rule.text.as_deref())
 }
 
 /// The text of the rule that makes an error of a response whose status shows none.
@@ -130,7 +135,7 @@ pub(super) fn find_failing_rule<'a>(
     let rule = rules
         .iter()
         .find(|rule| rule.classify_possible_redirect(response.status, body).is_some())?;
-    rule.class.is_error().then_some(&rule.text)
+    rule.text.as_deref().filter(|_| rule.class.is_error())
 }
 
 /// Only a rule without `status` matches this one, because a file can name none above 599.

@@ -181,3 +181,14 @@ fn a_watch_starts_again_after_410_and_its_losses_are_reported() {
         "missed most events",
     );
 }
+
+#[test]
+fn a_failed_graphql_batch_has_the_message_of_the_server() {
+    let api = RestApi::default();
+    let responses = json!([{ "data": { "a": 1 } }, { "errors": [{ "message": "b is down" }] }]);
+    api.respond_instead(move |_, _| Some((200, responses.clone())));
+    let steps = "steps: [{post: /api, json: [{query: '{ a }'}, {query: '{ b }'}]}]";
+    let scenario = Scenario::from_short_form(&format!("load: {{clients: 1, passes: 2}}\n{steps}"));
+    let file = scenario.run(&api).unwrap();
+    assert_eq!(file.errors[0].text, "HTTP 200: b is down");
+}
