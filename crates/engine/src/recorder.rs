@@ -95,7 +95,7 @@ pub struct Recorder {
     statuses: Vec<(u16, u64)>,
     /// The measured requests of revoked clients that were refused. They count as aborted.
     pub expected_refusals: u64,
-    /// The tries of the measured window that are only traffic.
+    /// The tries of the measured window that have ended, but count as neither a success nor an error.
     pub measured_polls: u64,
     /// Redirects and polls. As `unsent`, the requests that this machine had no resources to send.
     pub traffic: TrafficCounts,
@@ -284,10 +284,14 @@ impl Recorder {
         }
     }
 
-    /// A polled step was cut off between two tries. Its last try becomes its one request.
+    /// A polled step was cut off between two tries. Its last try becomes its one request. That
+    /// try stays among the `polls` of its second, as evidence that the server responded then.
     pub(crate) fn record_step_cut_off(&mut self, step: StepPlace, sample: &RequestSample) {
         self.counts_mut(self.phase_at(sample.issued), sample.first_node, sample.op).issued += 1;
         self.traffic.polls = self.traffic.polls.saturating_sub(1);
+        if sample.outcome.is_error() && self.is_in_measured_window(sample.issued) {
+            self.measured_polls = self.measured_polls.saturating_sub(1);
+        }
         self.count_outcome(sample, None);
         self.count_unsuccessful(sample);
         self.record_lower_bounds(sample, None);

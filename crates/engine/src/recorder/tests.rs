@@ -99,6 +99,27 @@ fn record_request(recorder: &mut Recorder, s: RequestSample, timing_ticket: Opti
 }
 
 #[test]
+fn each_try_of_a_step_that_was_cut_off_has_ended_once() {
+    const TRIES: u64 = 3;
+    for outcome in [RequestOutcome::Aborted, RequestOutcome::Timeout] {
+        let mut r = single_client_recorder();
+        for second in 2..2 + TRIES {
+            let poll = request_sample(0, RequestOutcome::Ok, second * 1_000_000, 100);
+            r.record_request_issued(poll.op, poll.first_node, poll.issued);
+            r.record_poll(&poll, Some(poll.first_node), None);
+        }
+        let earlier_tries = Micros(3_000_000);
+        let step = StepPlace { flow: 0, index: 0, retry_until: None, earlier_tries };
+        let end = RequestSample { earlier_tries, ..request_sample(0, outcome, 5_000_000, 0) };
+        r.record_step_cut_off(step, &end);
+
+        let counts = r.counts_in_window(RunPhase::Measured);
+        assert_eq!((counts.issued, r.issued_count()), (1, TRIES));
+        assert_eq!(counts.errors() + r.measured_polls, TRIES, "{outcome:?}");
+    }
+}
+
+#[test]
 fn late_network_timing_replaces_page_clock() {
     let mut r = single_client_recorder();
     let timed = request_sample(0, RequestOutcome::Ok, 2_000_000, 50_000);

@@ -36,6 +36,10 @@ impl HomeLatency {
         let empty = SparseHistogram::default;
         HomeLatency { op, kind, hist: empty(), timeouts: 0, censored: empty() }
     }
+
+    fn is_empty(&self) -> bool {
+        self.hist.is_empty() && self.timeouts == 0 && self.censored.is_empty()
+    }
 }
 
 impl HomeRecord {
@@ -57,7 +61,7 @@ impl HomeRecord {
             sum.hist.merge(&more.hist);
             sum.censored.merge(&more.censored);
             sum.timeouts = sum.timeouts.saturating_add(more.timeouts);
-        } else if !more.hist.is_empty() || more.timeouts > 0 {
+        } else if !more.is_empty() {
             let index = self.latency.partition_point(|known| known.op <= more.op);
             self.latency.insert(index, more.clone());
         }
@@ -68,5 +72,26 @@ impl HomeRecord {
         let sum = HomeRecord::find_or_add(homes, &self.node);
         sum.clients = sum.clients.saturating_add(self.clients);
         self.latency.iter().for_each(|more| sum.add_latency(more));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lower_bounds_are_kept_in_any_order() {
+        let mut successes = HomeLatency::new("get".into(), OperationKind::Read);
+        let mut bounds = successes.clone();
+        successes.hist.record(1_000);
+        bounds.censored.record(900_000);
+        for parts in [[&successes, &bounds], [&bounds, &successes]] {
+            let mut home = HomeRecord { node: "a".into(), clients: 1, latency: Vec::new() };
+            for part in parts {
+                home.add_latency(part);
+            }
+            let sum = HomeLatency { censored: bounds.censored.clone(), ..successes.clone() };
+            assert_eq!(home.latency, [sum]);
+        }
     }
 }
