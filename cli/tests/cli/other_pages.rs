@@ -254,3 +254,28 @@ fn a_trial_creates_once_and_reports_what_remains() {
     let expected = ["Left behind: 1 record of “create”: 100.", "always_creates"];
     assert!(expected.iter().all(|part| printed.text.contains(part)), "{printed:?}");
 }
+
+#[test]
+fn a_download_from_another_origin_passes_if_the_plan_expects_it() {
+    let (api, files) = (RestApi::default(), RestApi::default());
+    let (url, files_url) = (api.serve(), files.serve());
+    let base = files_url.clone();
+    api.respond_instead(move |request, _| {
+        let page = request.path.strip_prefix("/to")?;
+        Some((302, json!({ "location": format!("{base}{page}") })))
+    });
+    files.respond_instead(|_, _| Some((200, json!("%PDF-1.7"))));
+    let folder = TempDir::new().unwrap();
+    for (page, expect, code) in [
+        ("file", "{status: 302}", 0),
+        ("file", "{starts_with: '%PDF'}", 0),
+        ("file", "{status: 200}", 4),
+        ("login", "{status: 302}", 4),
+    ] {
+        let plan = format!("url: {url}\nsteps: [{{get: /to/{page}, expect: {expect}}}]");
+        fs::write(folder.path().join("plan.yaml"), plan).unwrap();
+        let flags = format!("-H 'Cookie: session=s3ss10n' -c 1 -n 5 --trust {files_url} --strict");
+        let printed = run_line(folder.path(), &format!("run plan.yaml --native {flags}"));
+        assert_eq!(printed.code, code, "{page}, {expect}: {printed:?}");
+    }
+}

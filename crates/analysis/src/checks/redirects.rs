@@ -1,7 +1,7 @@
 //! The check that requests did not all end on one other page, as they do after a login has expired.
 
-use fwit_plan::protocol::OperationKind;
 use fwit_plan::protocol::file::KeySelectionSpec;
+use fwit_plan::protocol::{OperationKind, is_login_path};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::other_pages::OtherPageCount;
 use fwit_run_file::text_format::{format_count_with_noun, format_integer};
@@ -48,13 +48,21 @@ pub(super) fn evaluate_redirects(file: &RunFile) -> Option<StatusAndDetail> {
     if found.has_read && has_list_of_urls(file) {
         return Some((status, format!("{}{advice}", found.describe())));
     }
-    // Without credentials, a write such as a registration may rightly lead to the login page.
-    let is_suspect = if found.is_login_page {
-        has_credentials || found.has_read
-    } else {
-        has_credentials && !found.is_result
-    };
-    is_suspect.then(|| (doubt, format!("{}{advice}", found.describe())))
+    if found.is_login_page {
+        // Without credentials, a write such as a registration may rightly lead to the login page.
+        let is_suspect = has_credentials || found.has_read;
+        return is_suspect.then(|| (doubt, format!("{}{advice}", found.describe())));
+    }
+    let remedy = "If that page is right, “expect” the redirect's status or the page's content";
+    (has_credentials && !found.is_result)
+        .then(|| (doubt, format!("{}{advice}. {remedy}", found.describe())))
+}
+
+/// Whether an operation's `expect` asks for a redirect, or for more than the status of the last page.
+fn expects_other_page(file: &RunFile, name: &str) -> bool {
+    let operation = file.plan.cluster.custom.as_ref().and_then(|it| it.find_operation(name));
+    let mut expected = operation.iter().flat_map(|operation| &operation.expect.0);
+    expected.any(|item| item.is_redirect() || item.tests_content())
 }
 
 /// A page with a smaller share of the successful requests is only listed with the status codes.
@@ -71,7 +79,7 @@ struct CommonPage<'a> {
     /// Whether most requests of every operation ended on it.
     is_usual: bool,
     has_read: bool,
-    /// Whether it is the stated result of a write.
+    /// Whether the server states it as the result of a write, or the plan expects it.
     is_result: bool,
     is_login_page: bool,
 }
@@ -122,7 +130,8 @@ fn summarize_page<'a>(
         total,
         is_usual: successes.iter().all(mostly_ends_here),
         has_read,
-        is_result: !has_read && candidate.is_see_other,
+        is_result: !has_read && candidate.is_see_other
+            || expects_other_page(file, &candidate.op) && !is_login_path(&candidate.page),
         is_login_page: entries.iter().any(|entry| entry.is_login_page),
     })
 }

@@ -147,6 +147,11 @@ impl ExpectationSpec {
         )
     }
 
+    /// Whether it tests the body or a header.
+    pub fn tests_content(&self) -> bool {
+        !self.keys.is_empty() || self.condition != BodyConditionSpec::default()
+    }
+
     pub fn is_redirect(&self) -> bool {
         self.status_text().is_some_and(|text| {
             text.split(',').map(str::trim).all(|status| status.starts_with('3') && status != "304")
