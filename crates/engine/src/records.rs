@@ -9,7 +9,6 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use fwit_plan::protocol::Protocol;
 use fwit_plan::protocol::ValueText;
 use fwit_plan::secret::ForeignText;
 
@@ -99,12 +98,6 @@ pub(crate) struct WithheldOperation {
 impl WithheldOperation {
     pub fn new(op: usize, provider: usize, refusal: Refusal) -> WithheldOperation {
         WithheldOperation { op, provider, is_foreign: refusal == Refusal::Foreign }
-    }
-
-    /// The name of its provider, if `always_creates` there would allow it.
-    pub fn unproven_create(self, protocol: &Protocol) -> Option<&str> {
-        let provider = &protocol.operations()[self.provider];
-        (!self.is_foreign && !provider.create.always_creates).then_some(&provider.name)
     }
 }
 

@@ -74,6 +74,8 @@ pub enum RemainingReason {
     /// The create request may have returned an existing record, or a counter could not be read
     /// before the load.
     NotProvenNew,
+    /// The same, and the create is known to return existing records too.
+    FromUpsert,
     /// A counter that existed before the run.
     ExistedBefore,
     /// The keys were deleted, but the store keeps their versions.

@@ -102,6 +102,7 @@ fn cleanup_status(cleanup: &CleanupResult, plan: &PlanFile) -> CheckStatus {
     let is_uncertain = has(RemainingReason::NoResponse)
         || lacks_delete && cleanup.teardown_requests == 0
         || has(RemainingReason::NotProvenNew)
+        || has(RemainingReason::FromUpsert)
         || has(RemainingReason::OldVersions)
         || has(RemainingReason::NotFound)
         || has(RemainingReason::DeleteUnconfirmed)
@@ -184,6 +185,9 @@ fn describe_remaining(remaining: &RemainingData) -> String {
         RemainingReason::NotDeleted => format!("not deleted: {keys}"),
         RemainingReason::NotProvenNew => {
             format!("kept: {keys}, which may have existed before (if not, set “always_creates”)")
+        }
+        RemainingReason::FromUpsert => {
+            format!("kept: {keys}, which may have existed before (“{op}” is an upsert)")
         }
         RemainingReason::ExistedBefore => format!("kept: {keys}, which existed before"),
         RemainingReason::OldVersions => {

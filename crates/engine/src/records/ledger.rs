@@ -193,6 +193,13 @@ impl Ledger {
         }
     }
 
+    /// Whether an operation has returned one ID twice, or responds with 201 only to some of its creates.
+    pub fn has_seen_upsert(&self, op: usize) -> bool {
+        let is_upsert =
+            |it: &CreateEvidence| it.has_duplicate || it.has_status_201 && it.has_other_status;
+        self.evidence.get(&op).is_some_and(is_upsert)
+    }
+
     /// Whether another create would show if the item is new.
     pub fn is_undecided(&self, item: &PoolItem) -> bool {
         self.prove_new(item) == Err(Refusal::Undecided)
@@ -304,6 +311,7 @@ impl Ledger {
             evidence.successes += 1;
             evidence.has_distinct_ids |= evidence.first_id != first.id.text;
             evidence.has_status_201 |= has_status_201;
+            evidence.has_other_status |= create.status != 201;
             evidence.has_duplicate |= has_duplicate;
             evidence.has_duplicate_with_201 |= has_duplicate && has_status_201;
             evidence.is_tested |= is_equivalent;
@@ -371,6 +379,7 @@ struct CreateEvidence {
     successes: u64,
     has_distinct_ids: bool,
     has_status_201: bool,
+    has_other_status: bool,
     has_duplicate: bool,
     has_duplicate_with_201: bool,
     /// An equivalent second request has succeeded, or was refused after status 201.

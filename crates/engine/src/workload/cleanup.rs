@@ -235,7 +235,11 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
             }
             None => Change::CleanupKey,
         };
-        self.run.session.ledger.borrow().authorize(change).map_err(|refusal| match refusal {
+        let ledger = self.run.session.ledger.borrow();
+        ledger.authorize(change).map_err(|refusal| match refusal {
+            Refusal::Undecided | Refusal::NotProvenNew if ledger.has_seen_upsert(created.op) => {
+                RemainingReason::FromUpsert
+            }
             Refusal::Undecided | Refusal::NotProvenNew | Refusal::Foreign => {
                 RemainingReason::NotProvenNew
             }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::Protocol;
 use fwit_run_file::text_format::format_count_with_noun;
 
 use crate::cluster::topology::TopologyNode;
@@ -76,7 +75,7 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
                 "fwit withheld {} of “{}”: {}.",
                 format_count_with_noun(count, "request"),
                 self.run.protocol.operations()[withheld.op].name,
-                explain_withheld(&self.run.protocol, withheld)
+                self.explain_withheld(withheld)
             )
         });
         texts.extend(self.run.plan.describe_operations_without_ids());
@@ -86,8 +85,40 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
     /// The operations for which those warnings suggest `always_creates`.
     pub fn list_unproven_creates(&self) -> Vec<String> {
         let withheld = self.run.session.withheld.operations().into_iter();
-        let names = withheld.filter_map(|it| it.unproven_create(&self.run.protocol));
+        let names = withheld.filter_map(|it| self.unproven_create(it));
         BTreeSet::from_iter(names).into_iter().map(String::from).collect()
+    }
+
+    /// The name of the operation that provides its keys, if `always_creates` may be true of that
+    /// operation, and would allow the request.
+    pub(crate) fn unproven_create(&self, withheld: WithheldOperation) -> Option<&'a str> {
+        let provider = &self.run.protocol.operations()[withheld.provider];
+        let is_upsert = self.run.session.ledger.borrow().has_seen_upsert(withheld.provider);
+        (!withheld.is_foreign && !provider.create.always_creates && !is_upsert)
+            .then_some(&provider.name)
+    }
+
+    /// Why the guard withholds a request, and the line that allows it.
+    pub(crate) fn explain_withheld(&self, withheld: WithheldOperation) -> String {
+        let [op, provider] =
+            [withheld.op, withheld.provider].map(|op| &self.run.protocol.operations()[op]);
+        let consent = format!("add “changes_listed_records: true” to “{}”", op.name);
+        let source = &provider.name;
+        if withheld.is_foreign {
+            format!(
+                "“{source}” had its ID in a list or a read, in an item without a unique value of \
+                 the run. To allow it, {consent}"
+            )
+        } else if self.unproven_create(withheld).is_none() {
+            format!(
+                "“{source}” has also returned records that existed. To change those too, {consent}"
+            )
+        } else {
+            format!(
+                "“{source}” may return the IDs of existing records. If it never does, add \
+                 “always_creates: true” to it. Otherwise, {consent}"
+            )
+        }
     }
 
     /// A note for each data file whose rows were used more than once, or by several clients.
@@ -114,25 +145,5 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
             }
         }
         notes
-    }
-}
-
-/// Why the guard withholds a request, and the line that allows it.
-pub(crate) fn explain_withheld(protocol: &Protocol, withheld: WithheldOperation) -> String {
-    let [op, provider] = [withheld.op, withheld.provider].map(|op| &protocol.operations()[op]);
-    let consent = format!("add “changes_listed_records: true” to “{}”", op.name);
-    let source = &provider.name;
-    if withheld.is_foreign {
-        format!(
-            "“{source}” had its ID in a list or a read, in an item without a unique value of the \
-             run. To allow it, {consent}"
-        )
-    } else if withheld.unproven_create(protocol).is_none() {
-        format!("“{source}” has returned the same ID twice. To allow it, {consent}")
-    } else {
-        format!(
-            "“{source}” may return the IDs of existing records. If it never does, add \
-             “always_creates: true” to it. Otherwise, {consent}"
-        )
     }
 }

@@ -185,3 +185,32 @@ fn a_result_counts_the_records_that_remain_however_the_run_ends() {
         }
     }
 }
+
+#[test]
+fn always_creates_is_not_advised_for_a_create_that_has_returned_an_existing_record() {
+    for (first_status, id_step) in [(200, 0), (201, 1)] {
+        for load in ["passes: 4", "duration: 1s"] {
+            let (api, mut claims) = (RestApi::default(), 0_u32..);
+            api.respond_instead(move |request, items| {
+                let earlier = (request.path == "/claim").then(|| claims.next())??;
+                let (status, id) =
+                    (if earlier == 0 { first_status } else { 200 }, 7 + earlier * id_step);
+                items.insert(id.to_string(), json!({}));
+                Some((status, json!({ "id": id })))
+            });
+            let file = scenario(&format!("clients: 1, {load}"), &format!("cleanup: true\n{CLAIM}"))
+                .run(&api)
+                .unwrap();
+            assert!(
+                file.describe_withheld_load().unwrap().contains("changes_listed_records"),
+                "{load}"
+            );
+            assert_check(&file, CheckKind::Cleanup, CheckStatus::Inconclusive, "is an upsert");
+            let advice = json!([json!(file.health), json!(file.checks)]).to_string();
+            assert!(
+                !advice.contains("always_creates") && !advice.contains("unproven_creates"),
+                "{advice}"
+            );
+        }
+    }
+}

@@ -8,6 +8,7 @@ use super::operations::TrialClient;
 use super::{Trial, TrialRequestResult};
 use crate::environment::{Clock, Transport};
 use crate::records::WithheldOperation;
+use crate::workload::labels::ResultLabels;
 use crate::workload::pass::{PassRunner, PassSender, StepRequest};
 use crate::workload::pass_cursor::{PassCursor, StepSample, TryEnd};
 use crate::workload::request_values::Pass;
@@ -18,7 +19,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let runner = PassRunner { shared, keys, identity, steps: &flow.steps };
         let loan = runner.identity.lend_jar().await;
         let pass = Pass::new(&shared.protocol, &loan);
-        let mut sender = TrialSteps { trial: self, client, flow };
+        let mut sender = TrialSteps { trial: self, client, flow, withheld: Vec::new() };
         runner.run(&pass, &mut PassCursor::default(), &mut sender).await;
     }
 }
@@ -28,17 +29,14 @@ struct TrialSteps<'s, 't, 'c, T, C> {
     trial: &'s mut Trial<'t, T, C>,
     client: &'s mut TrialClient<'c>,
     flow: &'s Flow,
+    /// The steps that were withheld, and those that were skipped for that reason.
+    withheld: Vec<usize>,
 }
 
 impl<T, C> TrialSteps<'_, '_, '_, T, C> {
     fn label(&self, index: usize, addition: &str) -> String {
         let operation = &self.trial.shared.protocol.operations()[self.flow.steps[index].op];
         format!("{} (step {} of {}{addition})", operation.name, index + 1, self.flow.name)
-    }
-
-    fn report_unsent(&mut self, index: usize, problem: String) {
-        let op = self.flow.steps[index].op;
-        self.trial.results.push(TrialRequestResult::not_sent(self.label(index, ""), op, problem));
     }
 }
 
@@ -66,11 +64,17 @@ impl<T: Transport, C: Clock> PassSender for TrialSteps<'_, '_, '_, T, C> {
     }
 
     fn record_skipped_step(&mut self, index: usize, supplier: usize) {
-        self.report_unsent(index, format!("it needs a value from step {}", supplier + 1));
+        let problem = format!("it needs a value from step {}", supplier + 1);
+        let result =
+            TrialRequestResult::not_sent(self.label(index, ""), self.flow.steps[index].op, problem);
+        let is_withheld = self.withheld.contains(&supplier);
+        self.withheld.extend(is_withheld.then_some(index));
+        self.trial.results.push(TrialRequestResult { is_withheld, ..result });
     }
 
     fn record_withheld_step(&mut self, index: usize, withheld: WithheldOperation) {
-        let (label, protocol) = (self.label(index, ""), &self.trial.shared.protocol);
-        self.trial.results.push(TrialRequestResult::withheld(label, protocol, withheld));
+        let (label, labels) = (self.label(index, ""), ResultLabels::new(self.trial.shared));
+        self.withheld.push(index);
+        self.trial.results.push(TrialRequestResult::withheld(label, &labels, withheld));
     }
 }

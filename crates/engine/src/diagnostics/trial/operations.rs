@@ -15,6 +15,7 @@ use crate::records::{SharedPoolItem, WithheldOperation};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
+use crate::workload::labels::ResultLabels;
 use crate::workload::pass_cursor::{Readiness, TryEnd};
 use crate::workload::request_values::Pass;
 use crate::workload::tracking::WriteTracker;
@@ -96,7 +97,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             ),
             Some(refusal) => {
                 let withheld = WithheldOperation::new(op, provider, refusal);
-                TrialRequestResult::withheld(name, &shared.protocol, withheld)
+                TrialRequestResult::withheld(name, &ResultLabels::new(shared), withheld)
             }
         });
     }

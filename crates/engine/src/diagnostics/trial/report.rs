@@ -1,7 +1,7 @@
 //! The result of a trial, as the page and the CLI show it.
 
 use fwit_plan::protocol::{
-    CUSTOM_PROTOCOL, Operation, OperationKind, Protocol, ProtocolRequest, RequestEffect, SET_COOKIE,
+    CUSTOM_PROTOCOL, Operation, OperationKind, ProtocolRequest, RequestEffect, SET_COOKIE,
 };
 use fwit_plan::secret::{ForeignText, Redactor, is_secret_header, is_secret_name};
 use fwit_quantities::sample::RequestOutcome;
@@ -12,7 +12,7 @@ use crate::diagnostics::response_fields::{ResponseField, list_response_fields, l
 use crate::environment::{Clock, Transport};
 use crate::records::{SharedPoolItem, WithheldOperation};
 use crate::request::exchange::{Exchange, OperationRequest};
-use crate::workload::labels::explain_withheld;
+use crate::workload::labels::ResultLabels;
 use crate::workload::setup_records::SetupRecords;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,6 +65,9 @@ pub struct TrialRequestResult {
     pub captured: Option<String>,
     /// Why it failed or was not sent, if the response does not show that.
     pub problem: Option<String>,
+    /// Whether it was not sent only to protect a record: its own, or that of a step that it needs.
+    #[serde(default)]
+    pub is_withheld: bool,
     /// If it was withheld, the operation that needs `always_creates` for it to be sent.
     #[serde(default)]
     pub unproven_create: Option<String>,
@@ -85,14 +88,15 @@ impl TrialRequestResult {
         }
     }
 
-    pub(super) fn withheld(
+    pub(super) fn withheld<T: Transport, C: Clock>(
         name: String,
-        protocol: &Protocol,
+        labels: &ResultLabels<'_, T, C>,
         withheld: WithheldOperation,
     ) -> TrialRequestResult {
         TrialRequestResult {
-            unproven_create: withheld.unproven_create(protocol).map(String::from),
-            ..TrialRequestResult::not_sent(name, withheld.op, explain_withheld(protocol, withheld))
+            is_withheld: true,
+            unproven_create: labels.unproven_create(withheld).map(String::from),
+            ..TrialRequestResult::not_sent(name, withheld.op, labels.explain_withheld(withheld))
         }
     }
 
