@@ -15,6 +15,7 @@ use fwit_native_transport::transport::{CertificateAdvice, NativeTransport, Nativ
 use fwit_plan::data::{PROXY_AUTHORIZATION, RunInputs, SuppliedCookies, SuppliedInputs};
 use fwit_plan::plan::{BaseUrl, ClusterConfig, Plan};
 use fwit_run_file::connection_settings::{CONNECTIONS, HTTP_VERSION, KEEP_ALIVE, PROXY, RESOLVE};
+use fwit_view_model::run::messages::SendScope;
 use rustls::ClientConfig;
 
 use crate::checkpoint::CheckpointFile;
@@ -113,16 +114,26 @@ impl NativeClientConfig {
     }
 
     /// Adds the trusted origins and data files to the plan, and announces it.
-    pub fn prepare(&self, plan: &mut Plan, progress: &ProgressReporter) -> Result<RunInputs> {
+    pub fn prepare(
+        &self,
+        plan: &mut Plan,
+        scope: SendScope,
+        progress: &ProgressReporter,
+    ) -> Result<RunInputs> {
         add_trusted_origins(&mut plan.cluster, &self.trusted_origins)?;
         let inputs = inputs::load_plan_inputs(plan, self.inputs.clone())?;
-        self.announce(&[plan], progress)?;
+        self.announce(&[plan], scope, progress)?;
         Ok(inputs)
     }
 
     /// `plans` has one plan, or the variants of an experiment.
-    pub fn announce(&self, plans: &[&Plan], progress: &ProgressReporter) -> Result<()> {
-        progress::announce_plans(plans, progress)?;
+    pub fn announce(
+        &self,
+        plans: &[&Plan],
+        scope: SendScope,
+        progress: &ProgressReporter,
+    ) -> Result<()> {
+        progress::announce_plans(plans, scope, progress)?;
         for warning in unused_resolve_warnings(&self.network.options, plans) {
             progress.print_line(&warning);
         }

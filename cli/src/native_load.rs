@@ -27,6 +27,7 @@ use fwit_run_file::parts::PartOfRun;
 use fwit_runner::experiment::ExperimentEnvironment;
 use fwit_tasks::load::RunTask;
 use fwit_tasks::{RunHandle, TaskHost};
+use fwit_view_model::run::messages::SendScope;
 use fwit_worker_protocol::{FromWorker, RunFailure, StartRequest};
 
 use crate::checkpoint::{CheckpointFile, RunCheckpointWriter};
@@ -119,7 +120,7 @@ pub fn run_plan_natively(
     progress: &ProgressReporter,
 ) -> Result<RunFile> {
     let start = new_start_request(config.describe_environment())?;
-    let inputs = config.prepare(&mut plan, progress)?;
+    let inputs = config.prepare(&mut plan, SendScope::Load, progress)?;
     let mut task = RunTask { plan, search: search.map(Rc::new), start, inputs };
     let mut part_of = None;
     if let Some(part) = &config.part {
@@ -152,7 +153,7 @@ pub fn run_experiment_natively(
     for variant in &mut task.experiment.variants {
         add_trusted_origins(&mut variant.plan.cluster, &config.trusted_origins)?;
     }
-    config.announce(&task.experiment.plans(), progress)?;
+    config.announce(&task.experiment.plans(), SendScope::Load, progress)?;
     let observer =
         PeriodObserver::new(config.checkpoint.clone(), before_period, interrupt, progress);
     let handle = &observer.handle;

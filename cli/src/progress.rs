@@ -9,6 +9,7 @@ use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::protocol::list_protocol_hints;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_view_model::number_format;
+use fwit_view_model::run::messages::SendScope;
 use fwit_view_model::run::{capacity, messages};
 use indicatif::{ProgressBar, ProgressStyle};
 
@@ -196,14 +197,19 @@ impl From<&LiveSnapshot> for StatusLine {
 ///
 /// # Errors
 /// If a plan lacks a secret.
-pub fn announce_plans(plans: &[&Plan], progress: &ProgressReporter) -> anyhow::Result<()> {
+pub fn announce_plans(
+    plans: &[&Plan],
+    scope: SendScope,
+    progress: &ProgressReporter,
+) -> anyhow::Result<()> {
     let Some(first) = plans.first() else { return Ok(()) };
     if let Some(message) =
         plans.iter().find_map(|plan| plan.cluster.protocol.describe_missing_secrets())
     {
         anyhow::bail!(message);
     }
-    let about_load = [messages::describe_writes(plans), messages::describe_allowed_steps(plans)];
+    let about_load =
+        [messages::describe_writes(plans, scope), messages::describe_allowed_steps(plans)];
     for line in messages::describe_unmeasured_requests(first)
         .into_iter()
         .chain(about_load.into_iter().flatten())

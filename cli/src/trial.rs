@@ -5,7 +5,8 @@ use fwit_engine::diagnostics::trial::{TrialReport, TrialRequestResult, send_tria
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
-use fwit_view_model::run::messages::describe_trial;
+use fwit_view_model::number_format::format_count_with_noun;
+use fwit_view_model::run::messages::{SendScope, describe_trial};
 
 use crate::exit::ExitOutcome;
 use crate::interrupt::InterruptFlag;
@@ -27,7 +28,7 @@ pub fn run_trial(mut plan: Plan, config: &NativeClientConfig) -> Result<ExitOutc
     ensure!(plan.cluster.sim.is_none(), "--trial needs real nodes, and this plan is simulated");
     // Each trial uses its own keys.
     let id = format!("trial-{}", run_metadata::new_run_id()?);
-    let inputs = config.prepare(&mut plan, &ProgressReporter::new())?;
+    let inputs = config.prepare(&mut plan, SendScope::Trial, &ProgressReporter::new())?;
     let session = WorkloadSession::new(&id, config.api_key.clone(), inputs.into());
     let transport = config.transport_for(&plan.cluster)?;
     let print = |_: &str| terminal::print_stderr_line(STOPPING_MESSAGE);
@@ -46,26 +47,44 @@ pub fn run_trial(mut plan: Plan, config: &NativeClientConfig) -> Result<ExitOutc
     for step in &steps {
         write_step(&mut sheet, step);
     }
-    let failed = steps.iter().filter(|step| step.is_error).count();
+    let withheld = steps.iter().filter(|step| step.is_withheld).count();
+    let failed = steps.iter().filter(|step| step.is_error && !step.is_withheld).count();
     let not_found = steps.iter().filter(|step| step.status == 404).count();
     for note in &notes {
         sheet.add_list_item("-", TerminalTone::Plain, note);
     }
     if failed > 0 || problems.is_empty() {
-        sheet.add_paragraph(TerminalTone::Strong, &describe_trial(steps.len(), failed, not_found));
+        sheet.add_paragraph(
+            TerminalTone::Strong,
+            &describe_trial(steps.len() - withheld, failed, not_found),
+        );
+    }
+    if withheld > 0 {
+        let requests = format_count_with_noun(withheld as u64, "request");
+        sheet.add_paragraph(TerminalTone::Warn, &format!("Not checked: fwit withheld {requests}."));
     }
     for problem in &problems {
         sheet.add_list_item("✗", TerminalTone::Bad, problem);
     }
     terminal::print_stdout(&sheet.into_text())?;
-    let outcome =
-        if failed > 0 || !problems.is_empty() { ExitOutcome::Failed } else { ExitOutcome::Success };
+    let outcome = if failed > 0 || !problems.is_empty() {
+        ExitOutcome::Failed
+    } else if withheld > 0 {
+        ExitOutcome::NotChecked
+    } else {
+        ExitOutcome::Success
+    };
     Ok(outcome.override_if_interrupted(is_stopped()))
 }
 
 fn write_step(sheet: &mut TerminalTextBuilder, step: &TrialRequestResult) {
-    let (mark, tone) =
-        if step.is_error { ("✗", TerminalTone::Bad) } else { ("✓", TerminalTone::Good) };
+    let (mark, tone) = if step.is_withheld {
+        ("?", TerminalTone::Warn)
+    } else if step.is_error {
+        ("✗", TerminalTone::Bad)
+    } else {
+        ("✓", TerminalTone::Good)
+    };
     let effect = step.effect.map(|it| format!(" (effect: {})", it.name())).unwrap_or_default();
     sheet.add_list_item(mark, tone, &format!("{}: {}{effect}", step.op, step.class));
 

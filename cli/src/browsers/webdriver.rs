@@ -18,6 +18,7 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::page::watch::{self};
+use fwit_view_model::run::messages::SendScope;
 use fwit_webdriver::{
     BrowserCompletion, BrowserRunError, BrowserSessionResult, BrowserSettings, BrowserSource,
     RemoteBrowserState, RemoteProgressSnapshot,
@@ -54,7 +55,7 @@ pub fn run_plan_in_browsers(
         let supplied = inputs::read_supplied_inputs(flags)?;
         check_browsers_can_send(&[&plan], &supplied)?;
         inputs::load_plan_inputs(&mut plan, supplied.clone())?;
-        progress::announce_plans(&[&plan], progress)?;
+        progress::announce_plans(&[&plan], SendScope::Load, progress)?;
         let (settings, watch) =
             serve_page_for_browsers(flags, supplied, &plan.name, progress).await?;
         let mut on_progress =
@@ -76,7 +77,7 @@ pub fn run_experiment_in_browsers(
         let supplied = inputs::read_supplied_inputs(flags)?;
         if let Ok(experiment) = fwit_analysis::experiment::Experiment::from_file(file) {
             check_browsers_can_send(&experiment.plans(), &supplied)?;
-            progress::announce_plans(&experiment.plans(), progress)?;
+            progress::announce_plans(&experiment.plans(), SendScope::Load, progress)?;
         }
         let (settings, watch) =
             serve_page_for_browsers(flags, supplied, &file.name, progress).await?;

@@ -253,6 +253,7 @@ fn a_trial_creates_once_and_reports_what_remains() {
     assert_eq!(state.requests.iter().filter(|request| request.method != "GET").count(), 1);
     let expected = ["Left behind: 1 record of “create”: 100.", "always_creates"];
     assert!(expected.iter().all(|part| printed.text.contains(part)), "{printed:?}");
+    assert!(printed.code == 4 && !printed.text.contains("second create"), "{printed:?}");
 }
 
 #[test]

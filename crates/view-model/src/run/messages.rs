@@ -119,12 +119,19 @@ pub fn trust_origins_prompt(origins: &[String], is_login: bool) -> [String; 2] {
     [text, format!("Trust {them} and start")]
 }
 
+/// How much of a plan is sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SendScope {
+    Load,
+    Trial,
+}
+
 /// Lists the writes of the load in the user's protocol, and those that fwit may add to them. `None`
 /// if it has none.
-pub fn describe_writes(plans: &[&Plan]) -> Option<String> {
+pub fn describe_writes(plans: &[&Plan], scope: SendScope) -> Option<String> {
     let of_load = plans.iter().flat_map(|plan| plan.writes_of_load());
     let mut line = format!("Writes: {}.", list_requests(of_load.map(|write| &write.request))?);
-    let repeated = plans.iter().flat_map(|plan| {
+    let repeated = plans.iter().filter(|_| scope == SendScope::Load).flat_map(|plan| {
         let creates = plan.operations_in_mix().filter(|create| plan.may_repeat_create(create));
         creates.filter_map(|it| plan.cluster.protocol.source_file().find_operation(&it.name))
     });
@@ -156,7 +163,10 @@ fn list_requests<'a>(requests: impl Iterator<Item = &'a RequestSpec>) -> Option<
 pub fn existing_records_warning(plans: &[&Plan]) -> Option<String> {
     let unguarded = plans.iter().find(|plan| plan.has_unguarded_change()).map(|plan| {
         let first = "This test may update or delete records that it did not create.".to_owned();
-        [first].into_iter().chain(describe_writes(plans)).chain(describe_unmeasured_requests(plan))
+        [first]
+            .into_iter()
+            .chain(describe_writes(plans, SendScope::Load))
+            .chain(describe_unmeasured_requests(plan))
     });
     join_sentences(unguarded.into_iter().flatten().chain(describe_allowed_steps(plans)))
 }
