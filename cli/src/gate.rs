@@ -198,6 +198,8 @@ pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
     let events = &run.file.subscribers;
     let events = (!events.list.is_empty())
         .then(|| json!({ "delivered": events.total_delivered(), "lost": events.total_lost() }));
+    let cleanup = run.file.cleanup.iter();
+    let left_behind = cleanup.flat_map(|it| it.remaining.iter().chain(&it.left_behind));
     json!({
         "answer": problem.into_iter().chain([result]).collect::<Vec<_>>().join(" "),
         "requests": {
@@ -209,6 +211,8 @@ pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
         },
         "summary": summary_json(run),
         "events": events,
+        "added_requests": run.file.traffic.added,
+        "left_behind": Vec::from_iter(left_behind),
         "file": file.map(|path| path.display().to_string()),
     })
 }

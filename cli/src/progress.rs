@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, RecentFigures};
+use fwit_page_forms::sentence::describe_built_in_writes;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::protocol::list_protocol_hints;
@@ -208,10 +209,14 @@ pub fn announce_plans(
     {
         anyhow::bail!(message);
     }
+    let mut built_in_writes =
+        Vec::from_iter(plans.iter().filter_map(|plan| describe_built_in_writes(plan)));
+    built_in_writes.dedup();
     let about_load =
         [messages::describe_writes(plans, scope), messages::describe_allowed_steps(plans)];
     for line in messages::describe_unmeasured_requests(first)
         .into_iter()
+        .chain(built_in_writes)
         .chain(about_load.into_iter().flatten())
         .chain(messages::describe_unsent_requests(first))
         .chain(list_protocol_hints(&first.cluster.protocol))

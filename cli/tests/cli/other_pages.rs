@@ -280,3 +280,46 @@ fn a_download_from_another_origin_passes_if_the_plan_expects_it() {
         assert_eq!(printed.code, code, "{page}, {expect}: {printed:?}");
     }
 }
+
+#[test]
+fn the_json_summary_has_the_added_requests_and_what_remains() {
+    let api = RestApi::default();
+    let steps = "steps: [{post: /items, think: 2s}, {put: /done}]";
+    let folder = TempDir::new().unwrap();
+    fs::write(folder.path().join("plan.yaml"), format!("url: {}\n{steps}", api.serve())).unwrap();
+    let args = [
+        "run",
+        "plan.yaml",
+        "--native",
+        "-c",
+        "3",
+        "-z",
+        "1s",
+        "--set",
+        "warmup=0s",
+        "--no-save",
+        "--json",
+    ];
+    let output = crate::fwit_command(&folder, &args).output().unwrap();
+    let summary: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let server = api.state();
+    assert_eq!(summary["left_behind"][0]["count"], server.items.len(), "{summary}");
+    assert_eq!(summary["added_requests"][0]["sent"], server.requests_to("PUT", "/done").len());
+}
+
+#[test]
+fn a_built_in_protocol_announces_its_writes_and_their_cleanup() {
+    let (url, folder) = (RestApi::default().serve(), TempDir::new().unwrap());
+    for (flags, end) in
+        [("", "then deletes them."), ("--set cleanup=false", "and leaves them there.")]
+    {
+        let line = format!("run {url} --protocol consul --native -c 1 -n 1 --no-save {flags}");
+        let printed = run_line(folder.path(), &line);
+        assert!(
+            printed
+                .text
+                .contains(&format!("Writes test keys to {}, {end}", &url["http://".len()..])),
+            "{printed:?}"
+        );
+    }
+}

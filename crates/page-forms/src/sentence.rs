@@ -75,6 +75,15 @@ fn describe_own_requests(plan: &Plan, operations: &[&Operation]) -> Vec<String> 
     }
 }
 
+/// What a built-in protocol writes to a real cluster, and whether the cleanup deletes it. `None`
+/// for any other plan.
+pub fn describe_built_in_writes(plan: &Plan) -> Option<String> {
+    let operations = sent_operations(plan);
+    let has_writes = operations.iter().any(|operation| operation.kind != OperationKind::Read);
+    let is_built_in = plan.cluster.sim.is_none() && plan.cluster.protocol.name() != CUSTOM_PROTOCOL;
+    (has_writes && is_built_in).then(|| describe_test_keys(plan, &operations))
+}
+
 /// For a built-in protocol.
 fn describe_test_keys(plan: &Plan, operations: &[&Operation]) -> String {
     let hosts = describe_hosts(plan);
