@@ -261,8 +261,7 @@ fn client_groups_json(clients: &ClientGroups) -> Value {
 
 fn flow_json(flow: &FlowResult, row: &StatsRow, step_rows: &[StatsRow]) -> Value {
     let steps = flow.steps.iter().zip(step_rows).map(|(step, step_row)| {
-        let failed = step.failed.saturating_add(step.failed_later);
-        let mut json = json!({ "op": step.op, "failed": failed, "reached": step.reached });
+        let mut json = json!({ "op": step.op, "failed": step.failures(), "reached": step.reached });
         if let Some(tries) = step.tries {
             json["tries"] = tries.into();
             json["duration_ms"] = figures_json(step_row)["latency_ms"].take();

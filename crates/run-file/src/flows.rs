@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fwit_quantities::sample::{RequestOutcome, are_all_refused};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
@@ -68,12 +69,17 @@ pub struct StepTimes {
 }
 
 impl FlowResult {
-    /// The lower bounds of the passes that were not completed. Empty if some failed, and none was
-    /// completed or timed out, as [for requests](fwit_quantities::sample::are_all_refused).
+    /// The passes in the order of [`RequestOutcome::ALL`].
+    pub fn outcomes(&self) -> [u64; RequestOutcome::COUNT] {
+        let mut outcomes = count_outcomes(self.completed, self.failed(), &self.timed_out);
+        outcomes[RequestOutcome::Aborted.index()] = self.cut_off;
+        outcomes
+    }
+
+    /// The lower bounds of the passes that were not completed. Empty if they
+    /// [were all refused](are_all_refused).
     pub fn censored_histogram(&self) -> Histogram<u64> {
-        let are_all_refused = self.completed == 0 && self.timed_out.is_empty() && self.failed() > 0;
-        let parts = [&self.timed_out, &self.unsuccessful];
-        EncodedHistogram::sum_histograms(parts.into_iter().filter(|_| !are_all_refused))
+        sum_lower_bounds([&self.timed_out, &self.unsuccessful], &self.outcomes())
     }
 
     /// The passes from which the rate is computed.
@@ -101,7 +107,20 @@ impl FlowResult {
     }
 }
 
+impl FlowStepResult {
+    /// The passes in which it has failed, first or not.
+    pub fn failures(&self) -> u64 {
+        self.failed.saturating_add(self.failed_later)
+    }
+}
+
 impl StepTimes {
+    /// As [for passes](FlowResult::censored_histogram), if the step had this many failures.
+    pub fn censored_histogram(&self, failures: u64) -> Histogram<u64> {
+        let outcomes = count_outcomes(self.durations.count(), failures, &self.timed_out);
+        sum_lower_bounds([&self.timed_out, &self.unsuccessful], &outcomes)
+    }
+
     #[must_use]
     pub fn sum(&self, other: &StepTimes) -> StepTimes {
         StepTimes {
@@ -110,6 +129,27 @@ impl StepTimes {
             unsuccessful: add(&self.unsuccessful, &other.unsuccessful),
         }
     }
+}
+
+/// Every failure but a timeout counts as rejected.
+fn count_outcomes(
+    successes: u64,
+    failures: u64,
+    timed_out: &EncodedHistogram,
+) -> [u64; RequestOutcome::COUNT] {
+    let timeouts = timed_out.count().min(failures);
+    let mut outcomes = [0; RequestOutcome::COUNT];
+    outcomes[RequestOutcome::Ok.index()] = successes;
+    outcomes[RequestOutcome::Timeout.index()] = timeouts;
+    outcomes[RequestOutcome::Rejected.index()] = failures - timeouts;
+    outcomes
+}
+
+fn sum_lower_bounds(
+    bounds: [&EncodedHistogram; 2],
+    outcomes: &[u64; RequestOutcome::COUNT],
+) -> Histogram<u64> {
+    EncodedHistogram::sum_histograms(bounds.into_iter().filter(|_| !are_all_refused(outcomes)))
 }
 
 fn add(a: &EncodedHistogram, b: &EncodedHistogram) -> EncodedHistogram {
@@ -141,5 +181,21 @@ pub fn merge_flow_results(sums: &mut Vec<FlowResult>, more: Vec<FlowResult>) {
             }
             sum.times = sum.times.as_ref().zip(step.times.as_ref()).map(|(a, b)| a.sum(b));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_stats::histogram::{new_latency_histogram, record_latency};
+
+    use super::*;
+
+    #[test]
+    fn a_step_without_a_success_has_lower_bounds_unless_it_was_refused() {
+        let mut times = new_latency_histogram();
+        record_latency(&mut times, 900_000);
+        let unsuccessful = EncodedHistogram::from_histogram(&times);
+        let step = StepTimes { unsuccessful, ..StepTimes::default() };
+        assert_eq!([0, 1].map(|failures| step.censored_histogram(failures).len()), [1, 0]);
     }
 }

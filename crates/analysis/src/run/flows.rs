@@ -28,13 +28,8 @@ fn build_flow_row(flow: &FlowResult, measured_s: f64) -> StatsRow {
         &flow.censored_histogram(),
         flow.timed_out.count(),
     );
-    let timeouts = flow.timed_out.count().min(flow.failed());
     let completed = flow.completed_in_measured_time();
-    let mut outcomes = [0; RequestOutcome::COUNT];
-    outcomes[RequestOutcome::Ok.index()] = flow.completed;
-    outcomes[RequestOutcome::Timeout.index()] = timeouts;
-    outcomes[RequestOutcome::Rejected.index()] = flow.failed() - timeouts;
-    outcomes[RequestOutcome::Aborted.index()] = flow.cut_off;
+    let outcomes = flow.outcomes();
     StatsRow {
         op: Some(flow.name.clone()),
         issued: outcomes.into_iter().fold(0, u64::saturating_add),
@@ -57,16 +52,13 @@ pub fn build_step_rows(file: &RunFile, by_op: &[StatsRow]) -> Vec<Vec<StatsRow>>
                 .cloned()
                 .unwrap_or_default();
         };
-        build_step_row(times)
+        build_step_row(times, step.failures())
     };
     file.flows.iter().map(|flow| flow.steps.iter().map(row_of).collect()).collect()
 }
 
-pub(super) fn build_step_row(times: &StepTimes) -> StatsRow {
-    // Without a success or a timeout, the step may only have been refused.
-    let has_latency = times.durations.count() > 0 || times.timed_out.count() > 0;
-    let bounds = [&times.timed_out, &times.unsuccessful].into_iter().filter(|_| has_latency);
-    let bounds = EncodedHistogram::sum_histograms(bounds);
+pub(super) fn build_step_row(times: &StepTimes, failures: u64) -> StatsRow {
+    let bounds = times.censored_histogram(failures);
     let time =
         summarize_with_censored(&times.durations.to_histogram(), &bounds, times.timed_out.count());
     let mut outcomes = [0; RequestOutcome::COUNT];

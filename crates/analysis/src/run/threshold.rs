@@ -5,7 +5,7 @@ use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::client_pauses::ClientPauses;
-use fwit_run_file::flows::{FlowResult, StepTimes};
+use fwit_run_file::flows::{FlowResult, FlowStepResult};
 use fwit_run_file::format::HomeRecord;
 use fwit_run_file::health::{HealthVerdict, ThresholdResult};
 use fwit_run_file::text_format::{format_count_with_noun, format_integer, format_percent};
@@ -68,7 +68,7 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
 
 pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> ThresholdResult {
     let metric = threshold.metric;
-    let of_step = find_whole_waits(threshold, input.flow_results).map(|it| build_step_row(&it));
+    let of_step = find_whole_waits(threshold, input.flow_results);
     let row = match &threshold.op {
         None => Some(input.total),
         Some(_) if of_step.is_some() => of_step.as_ref(),
@@ -113,7 +113,7 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
 }
 
 /// For a threshold on the latency of a step whose operation counts each try.
-fn find_whole_waits(threshold: &Threshold, flows: &[FlowResult]) -> Option<StepTimes> {
+fn find_whole_waits(threshold: &Threshold, flows: &[FlowResult]) -> Option<StatsRow> {
     let is_latency = matches!(
         threshold.metric,
         ThresholdMetric::Latency(Measure::Cluster | Measure::Response, _)
@@ -121,7 +121,9 @@ fn find_whole_waits(threshold: &Threshold, flows: &[FlowResult]) -> Option<StepT
     let op = threshold.op.as_deref().filter(|_| is_latency)?;
     let steps = flows.iter().flat_map(|flow| &flow.steps);
     let polled = steps.filter(|step| step.op == op && step.counts_each_try);
-    polled.filter_map(|step| step.times.clone()).reduce(|a, b| a.sum(&b))
+    let failures = polled.clone().map(FlowStepResult::failures).fold(0, u64::saturating_add);
+    let times = polled.filter_map(|step| step.times.clone()).reduce(|a, b| a.sum(&b))?;
+    Some(build_step_row(&times, failures))
 }
 
 /// If a flow's rate is too low only because of the edges of the run: the rate at which its passes
