@@ -396,17 +396,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             SubscriberPlacement::new(shared)
                 .record_node_downtime(exchange.node, pending.sample.sent);
         }
-        let outcome = match exchange.outcome {
-            // The refusal of a revoked client is neither a success nor an error.
-            _ if exchange.is_expected_refusal => RequestOutcome::Aborted,
-            // Nothing is known of how long the job would have taken.
-            _ if exchange.readiness == Readiness::TooLate => RequestOutcome::Timeout,
-            // It fails its pass.
-            RequestOutcome::NotFound | RequestOutcome::Conflict if pending.step.is_some() => {
-                RequestOutcome::Rejected
-            }
-            outcome => outcome,
-        };
+        let outcome = exchange.counted_outcome(pending.step.is_some());
         pending.sample.is_expected_refusal = exchange.is_expected_refusal;
         let timing = response.map_or(TimingAvailability::Absent, |reply| reply.network_timing);
         if exchange.readiness == Readiness::NotYet {

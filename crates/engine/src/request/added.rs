@@ -8,7 +8,6 @@ use super::exchange::{Exchange, OperationRequest};
 use crate::environment::{Clock, Transport};
 use crate::load::request_log::{LoggedRequest, RequestOrigin, ResponseDetails};
 use crate::run_state::SharedRunState;
-use crate::workload::pass_cursor::Readiness;
 
 /// A request in flight. If it is dropped before its end, it is recorded as aborted.
 pub(super) struct AddedRequest<'a, 'r, T: Transport, C: Clock> {
@@ -40,7 +39,9 @@ impl<'a, 'r, T: Transport, C: Clock> AddedRequest<'a, 'r, T, C> {
     fn record(&mut self, exchange: Option<&Exchange>) {
         let Some(purpose) = self.purpose.take() else { return };
         let AddedRequest { shared, request, .. } = *self;
-        let outcome = exchange.map_or(RequestOutcome::Aborted, |it| self.classify(purpose, it));
+        let needs_record = purpose != RequestPurpose::Cleanup;
+        let outcome =
+            exchange.map_or(RequestOutcome::Aborted, |it| it.counted_outcome(needs_record));
         let error = exchange.filter(|_| outcome.is_error()).map(|exchange| {
             let lacking = exchange.captured.as_ref().err().cloned();
             lacking.unwrap_or_else(|| shared.error_message(request, exchange))
@@ -73,20 +74,6 @@ impl<'a, 'r, T: Transport, C: Clock> AddedRequest<'a, 'r, T, C> {
         let (op, failed) = (request.operation.name.clone(), error.is_some().into());
         let added = &mut shared.recording.recorder.borrow_mut().traffic.added;
         AddedRequests { purpose, op, sent: 1, failed, error }.add_to(added);
-    }
-
-    /// As in the load, a step needs its record and its captures.
-    fn classify(&self, purpose: RequestPurpose, exchange: &Exchange) -> RequestOutcome {
-        match exchange.outcome {
-            _ if exchange.readiness == Readiness::TooLate => RequestOutcome::Timeout,
-            RequestOutcome::NotFound | RequestOutcome::Conflict
-                if purpose != RequestPurpose::Cleanup =>
-            {
-                RequestOutcome::Rejected
-            }
-            RequestOutcome::Ok if exchange.captured.is_err() => RequestOutcome::WrongAnswer,
-            outcome => outcome,
-        }
     }
 }
 

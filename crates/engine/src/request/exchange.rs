@@ -197,6 +197,22 @@ impl Exchange {
         self.other_page().is_some_and(|page| is_login_path(page.unmasked())) && !is_login_path(path)
     }
 
+    /// The outcome in the run's counts and log. With `needs_record`, as for a step of a flow, “not
+    /// found” and a conflict are errors.
+    pub fn counted_outcome(&self, needs_record: bool) -> RequestOutcome {
+        match self.outcome {
+            // The refusal of a revoked client is neither a success nor an error.
+            _ if self.is_expected_refusal => RequestOutcome::Aborted,
+            // Nothing is known of how long the job would have taken.
+            _ if self.readiness == Readiness::TooLate => RequestOutcome::Timeout,
+            RequestOutcome::NotFound | RequestOutcome::Conflict if needs_record => {
+                RequestOutcome::Rejected
+            }
+            RequestOutcome::Ok if self.captured.is_err() => RequestOutcome::WrongAnswer,
+            outcome => outcome,
+        }
+    }
+
     /// The outcome for the requested record, for the verification and the cleanup.
     pub fn proven_outcome(&self) -> RequestOutcome {
         if self.is_unproven {
