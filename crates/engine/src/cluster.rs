@@ -4,6 +4,7 @@
 pub mod addresses;
 pub mod fault_state;
 pub mod faults;
+pub(crate) mod home_nodes;
 pub mod leader_cache;
 pub mod leader_search;
 pub mod leadership;

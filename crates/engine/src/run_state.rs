@@ -12,7 +12,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use fwit_plan::data::PROXY_AUTHORIZATION;
-use fwit_plan::plan::{ClusterConfig, Plan, Population};
+use fwit_plan::plan::{Plan, Population};
 use fwit_plan::protocol::{KeyPool, Login, Protocol};
 use fwit_quantities::units::Micros;
 use fwit_run_file::added_requests::RequestPurpose;
@@ -23,6 +23,7 @@ use fwit_stats::random::RandomStream;
 use self::load_level::LoadLevel;
 use self::observer::RunObserver;
 use crate::cluster::fault_state::FaultState;
+use crate::cluster::home_nodes::HomeNodes;
 use crate::cluster::leader_cache::{LeaderCache, NodeReports, StatusResponses};
 use crate::cluster::leadership::{LeadershipTracker, NodeResponsiveness};
 use crate::cluster::members::MembersByNode;
@@ -97,11 +98,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             || transport.allows_only_plan_origins();
         let shared = SharedRunState {
             sent_before_run: SentBeforeRun::read(&session, &transport),
-            routing: RoutingState::new(
-                &plan.cluster,
-                transport.concurrency_limits(),
-                restricts_origins,
-            ),
+            routing: RoutingState::new(&plan, transport.concurrency_limits(), restricts_origins),
             workload: WorkloadState::new(&plan, &run_id, seeds),
             recording: RecordingState::new(&plan, transport.may_resend_writes()),
             faults: FaultState::new(&plan),
@@ -206,6 +203,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             session,
             transport,
             clock,
+            homes: &self.routing.homes,
             topology: &self.routing.topology,
             rng,
             identity,
@@ -264,14 +262,12 @@ pub struct RoutingState {
     pub members: MembersByNode,
     pub status_responses: StatusResponses,
     pub(crate) node_health: NodeHealth,
+    pub(crate) homes: HomeNodes,
 }
 
 impl RoutingState {
-    fn new(
-        cluster: &ClusterConfig,
-        limits: ConcurrencyLimits,
-        restricts_origins: bool,
-    ) -> RoutingState {
+    fn new(plan: &Plan, limits: ConcurrencyLimits, restricts_origins: bool) -> RoutingState {
+        let cluster = &plan.cluster;
         let topology = ClusterTopology::new(cluster);
         let limits_per_address = topology.connection_limits_per_address(limits.per_address);
         RoutingState {
@@ -283,6 +279,7 @@ impl RoutingState {
             members: MembersByNode::default(),
             status_responses: StatusResponses::default(),
             node_health: NodeHealth::default(),
+            homes: HomeNodes::new(plan),
             topology: RefCell::new(topology),
         }
     }
@@ -298,12 +295,25 @@ impl RoutingState {
     }
 }
 
+/// What the plan implies for the records of an operation. Finding it out scans the whole mix.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RecordPolicy {
+    /// See [`Plan::cleans_up_after`].
+    pub is_cleaned_up: bool,
+    /// See [`Plan::changes_items_of`].
+    pub has_changed_items: bool,
+    /// See [`Plan::may_repeat_create`].
+    pub may_be_repeated: bool,
+}
+
 /// What a run's clients send, and how many of them do.
 #[derive(Debug)]
 pub struct WorkloadState {
     /// The topic that this run publishes to.
     pub topic: String,
     pub seeds: ValueSeeds,
+    /// By operation.
+    pub(crate) record_policies: Vec<RecordPolicy>,
     /// For the generated values of requests outside the load.
     pub(crate) unmeasured_rng: RefCell<RandomStream>,
     /// The keys of named pools that were written, for the verification.
@@ -332,7 +342,14 @@ impl WorkloadState {
     }
 
     fn new(plan: &Plan, run_id: &str, seeds: ValueSeeds) -> WorkloadState {
+        let record_policies =
+            plan.cluster.protocol.operations().iter().map(|operation| RecordPolicy {
+                is_cleaned_up: plan.cleans_up_after(operation),
+                has_changed_items: plan.changes_items_of(operation),
+                may_be_repeated: plan.may_repeat_create(operation),
+            });
         WorkloadState {
+            record_policies: record_policies.collect(),
             topic: topic_of_run(run_id),
             seeds,
             unmeasured_rng: RefCell::new(RandomStream::new(seeds.load_seed, "unmeasured", 0)),

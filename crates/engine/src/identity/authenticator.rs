@@ -22,6 +22,7 @@ use fwit_stats::random::RandomStream;
 
 use super::cookies::SharedJar;
 use super::state::Identity;
+use crate::cluster::home_nodes::HomeNodes;
 use crate::cluster::topology::ClusterTopology;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
 use crate::start_error::RunStartError;
@@ -69,6 +70,7 @@ pub(crate) struct Authenticator<'a, T, C> {
     pub(crate) session: &'a WorkloadSession,
     pub(crate) transport: &'a T,
     pub(crate) clock: &'a C,
+    pub(crate) homes: &'a HomeNodes,
     pub(crate) topology: &'a RefCell<ClusterTopology>,
     /// For the generated values of logins.
     pub(crate) rng: &'a RefCell<RandomStream>,

@@ -12,7 +12,6 @@ use super::state::Identity;
 use crate::cluster::leader_search::LeaderSearch;
 use crate::cluster::node_probe::NodeProbe;
 use crate::environment::{Clock, Transport};
-use crate::load::route::home_node;
 use crate::run_state::SharedRunState;
 use crate::workload::session::UnmeasuredTask;
 use crate::workload::setup_records::{DueStep, SetupRecords};
@@ -131,7 +130,7 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
 
     /// A client's own node if possible, because a session may exist only there.
     pub fn node_for_steps(&self, client: &Identity, nodes: &[u16]) -> u16 {
-        let home = home_node(&self.run.plan, client.index());
+        let home = self.run.routing.homes.of_client(client.index());
         if nodes.contains(&home) { home } else { nodes.first().copied().unwrap_or(home) }
     }
 

@@ -17,7 +17,6 @@ use crate::environment::{
     Clock, RedirectMode, Transport, TransportError, TransportRequest, TransportResponse,
     with_timeout,
 };
-use crate::load::route::home_node;
 use crate::request::error_message::{failing_rule_message, failure_message};
 use crate::request::exchange::MAX_REDIRECTS;
 use crate::request::redirect_rules::{method_after_redirect, redirected_request};
@@ -189,7 +188,7 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             .identity
             .client
             .filter(|_| has_own_token)
-            .map_or(0, |client| home_node(self.plan, client));
+            .map_or(0, |client| self.homes.of_client(client));
         let failures = self.identity.token.result.borrow().retried as usize + hanging_attempts;
         ((usize::from(first) + failures) % nodes.len().max(1)) as u16
     }

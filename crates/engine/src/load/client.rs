@@ -95,7 +95,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             number,
             permit_group: PermitGroup::of(&population),
             population,
-            route: RefCell::new(Route::new(&shared.plan, number)),
+            route: RefCell::new(Route::new(
+                &shared.plan,
+                number,
+                shared.routing.homes.of_client(number),
+            )),
             not_before: Cell::default(),
             pauses: ClientPauseTracker::default(),
             consecutive_failures: Cell::default(),

@@ -5,12 +5,11 @@
 //! until that node is back. With `read_from`, reads may have a route of their own.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use fwit_plan::plan::{Plan, ReadRouting};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
-use fwit_stats::random::RandomStream;
 
 use crate::cluster::node_health::NodeHealth;
 
@@ -124,7 +123,7 @@ pub struct Route {
 }
 
 impl Route {
-    pub(super) fn new(plan: &Plan, client: u32) -> Route {
+    pub(super) fn new(plan: &Plan, client: u32, home: u16) -> Route {
         Route {
             policy: RoutePolicy::from_plan(plan),
             read_from: plan.switches.read_from.filter(|routing| *routing != ReadRouting::Leader),
@@ -132,7 +131,7 @@ impl Route {
             last_read_node: None,
             client,
             node_count: plan.cluster.nodes.len() as u16,
-            home: home_node(plan, client),
+            home,
             sticky_node: None,
             loss: None,
             abandoned: BTreeMap::new(),
@@ -304,28 +303,6 @@ impl UnreachableNodes {
     }
 }
 
-/// The plan's seed determines it. A cluster's clients choose at random, as real ones do. Without a
-/// leader, nothing leads them to other nodes, so they take the nodes in turn, and none is left out.
-/// So do the clients of a fixed rate, if chance would leave out a node.
-pub(crate) fn home_node(plan: &Plan, client: u32) -> u16 {
-    let nodes = (plan.cluster.nodes.len() as u32).max(1);
-    let draw =
-        |client: u32| RandomStream::new(plan.seed, "home", client.into()).uniform_below(nodes);
-    let reaches_every_node = || {
-        let mut homes = BTreeSet::new();
-        plan.shared_population()
-            .clients
-            .any(|it| homes.insert(draw(it)) && homes.len() as u32 == nodes)
-    };
-    let is_fixed_rate = plan.load.model.is_open() && plan.load.clients > 0;
-    match plan.cluster.protocol.supports_leader_discovery()
-        && (!is_fixed_rate || reaches_every_node())
-    {
-        true => draw(client) as u16,
-        false => ((draw(0) + client % nodes) % nodes) as u16,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use fwit_plan::plan::preset_plan;
@@ -391,12 +368,7 @@ mod tests {
     ];
 
     fn route(policy: RoutePolicy, client: u32) -> Route {
-        Route {
-            policy,
-            node_count: 3,
-            home: 1,
-            ..Route::new(&preset_plan("quick").unwrap(), client)
-        }
+        Route { policy, node_count: 3, ..Route::new(&preset_plan("quick").unwrap(), client, 1) }
     }
 
     fn unknown_cluster(

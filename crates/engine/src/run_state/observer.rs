@@ -17,7 +17,6 @@ use crate::cluster::fault_state::{FaultState, proves_membership};
 use crate::cluster::write_outages::{LongestOutage, WriteOutageTracker};
 use crate::environment::{Clock, ConcurrencyLimits, Transport};
 use crate::identity::state::Identities;
-use crate::load::route::home_node;
 use crate::recorder::{HomeTallies, Recorder};
 use crate::run_windows::{RunWindows, TimeWindow};
 use crate::workload::session::WorkloadSession;
@@ -71,7 +70,8 @@ impl<'a, T: Transport, C: Clock> RunObserver<'a, T, C> {
         let ops = self.protocol.operations().iter().map(|op| op.name.clone()).collect();
         let clients = self.level.max_clients() as usize;
         let mut recorder = Recorder::new(ops, nodes, clients, windows);
-        let homes = (0..self.level.max_clients()).map(|client| home_node(self.plan, client));
+        let homes =
+            (0..self.level.max_clients()).map(|client| self.routing.homes.of_client(client));
         recorder.homes = HomeTallies::new(self.plan, homes.collect());
         recorder.copy_connection_info(&self.recording.recorder.borrow());
         self.recording.recorder.replace(recorder);

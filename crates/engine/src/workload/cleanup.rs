@@ -177,8 +177,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
 
     /// Adds everything else that the run has written to the result.
     fn take_deletable_keys(&self, result: &mut CleanupResult) -> Vec<(KeyToDelete, Authorization)> {
-        let is_covered =
-            |op: usize| self.run.plan.cleans_up_after(&self.run.protocol.operations()[op]);
+        let is_covered = |op: usize| self.run.workload.record_policies[op].is_cleaned_up;
         let mut written = self.run.session.created.borrow_mut();
         let mut keys = written.take_keys();
         let items = self.run.session.ledger.borrow_mut().take_items(is_covered);

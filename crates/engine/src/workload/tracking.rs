@@ -36,8 +36,12 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
     }
 
     /// A trial sends each request once.
-    pub fn may_repeat_create(&self, operation: &Operation) -> bool {
-        !self.run.session.is_trial() && self.run.plan.may_repeat_create(operation)
+    pub fn may_repeat_create(&self, op: usize) -> bool {
+        !self.run.session.is_trial() && self.run.workload.record_policies[op].may_be_repeated
+    }
+
+    fn is_cleaned_up(&self, op: usize) -> bool {
+        self.run.workload.record_policies[op].is_cleaned_up
     }
 
     /// Call it before the request is sent, because its response may never arrive.
@@ -54,7 +58,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
                 self.run.session.ledger.borrow_mut().record_delete_start(&item.borrow().id);
             }
         }
-        if self.run.plan.cleans_up_after(operation) {
+        if self.is_cleaned_up(chosen.op) {
             self.run.session.created.borrow_mut().record_write_start(
                 chosen.op,
                 operation,
@@ -92,14 +96,14 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             Some(_) => self.record_items(chosen, request, write, exchange),
             None => Vec::new(),
         };
-        if self.run.plan.cleans_up_after(operation) {
+        if self.is_cleaned_up(chosen.op) {
             let mut created = self.run.session.created.borrow_mut();
             let (outcome, status) = (exchange.write_outcome(), exchange.status());
             created.record_write_end(chosen.op, operation, &chosen.key, outcome, status);
             if exchange.proven_outcome() == RequestOutcome::Ok {
                 created.record_deleted(self.run.protocol.operations(), chosen.op, &chosen.key);
             }
-        } else if let Some(reason) = self.find_reason_to_remain(operation, exchange) {
+        } else if let Some(reason) = self.find_reason_to_remain(chosen.op, exchange) {
             self.run.session.created.borrow_mut().count_write(chosen.op, reason);
         }
         items
@@ -107,11 +111,8 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
 
     /// For a write that no cleanup covers: why it is known to leave something, unless the ledger has
     /// its records.
-    fn find_reason_to_remain(
-        &self,
-        write: &Operation,
-        exchange: &Exchange,
-    ) -> Option<RemainingReason> {
+    fn find_reason_to_remain(&self, op: usize, exchange: &Exchange) -> Option<RemainingReason> {
+        let write = &self.run.protocol.operations()[op];
         if write.cleanup == CleanupRule::CreatesNothing
             || exchange.proven_outcome() != RequestOutcome::Ok
         {
@@ -125,14 +126,15 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             !write.pass_names.is_empty()
                 && self.run.protocol.operations().iter().any(Operation::is_delete)
         };
-        (exchange.status() == 201 && !self.remembers_items_of(write) && !may_go_with_parent())
+        (exchange.status() == 201 && !self.remembers_items_of(op) && !may_go_with_parent())
             .then_some(RemainingReason::CreatedWithoutDelete)
     }
 
     /// Whether the ledger has the records of a create, because a request may change or delete them.
-    fn remembers_items_of(&self, create: &Operation) -> bool {
+    fn remembers_items_of(&self, op: usize) -> bool {
+        let create = &self.run.protocol.operations()[op];
         let has_delete = matches!(create.cleanup, CleanupRule::DeleteWith(_));
-        create.fills_pool && (has_delete || self.run.plan.changes_items_of(create))
+        create.fills_pool && (has_delete || self.run.workload.record_policies[op].has_changed_items)
     }
 
     /// Records the result of an operation with a named pool, and returns the new items.
@@ -170,7 +172,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             );
             if own.is_empty()
                 && !items.is_empty()
-                && self.run.plan.cleans_up_after(operation)
+                && self.is_cleaned_up(chosen.op)
                 && matches!(operation.cleanup, CleanupRule::DeleteWith(_))
             {
                 self.run
@@ -179,9 +181,9 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
                     .borrow_mut()
                     .count_write(chosen.op, RemainingReason::NotProvenNew);
             }
-            for item in own.iter().filter(|_| self.remembers_items_of(operation)) {
+            for item in own.iter().filter(|_| self.remembers_items_of(chosen.op)) {
                 if !created.try_insert(chosen.op, exchange.node, item)
-                    && self.run.plan.cleans_up_after(operation)
+                    && self.is_cleaned_up(chosen.op)
                 {
                     self.run
                         .session
@@ -200,7 +202,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
                     .unwrap_or_default(),
                 status: exchange.status(),
                 is_refusal: exchange.is_refusal(),
-                may_be_repeated: self.may_repeat_create(operation),
+                may_be_repeated: self.may_repeat_create(chosen.op),
             };
             created.record_create(chosen.op, &create, &own);
         }

@@ -53,7 +53,7 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
         created.needs_repetition(operation)
             && created.is_undecided(&item.borrow())
             && !created.is_repeating(op)
-            && self.tracker.may_repeat_create(operation)
+            && self.tracker.may_repeat_create(op)
     }
 
     /// Sends the create of an item again, with the same rows and numbers. Returns the new items.
@@ -120,7 +120,7 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
         for op in undecided {
             let operation = &self.run.protocol.operations()[op];
             let needs_repetition = self.run.session.ledger.borrow().needs_repetition(operation);
-            if !needs_repetition && self.tracker.may_repeat_create(operation) {
+            if !needs_repetition && self.tracker.may_repeat_create(op) {
                 let node = self.leader_search.find_node_for_writes().await;
                 self.send(&self.run.generate_unmeasured(op), None, node).await;
             }
