@@ -6,11 +6,13 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use fwit_analysis::run::view::RunEndReason;
+use fwit_engine::workload::interrupted::{InterruptedRun, KeyRemoval};
 use fwit_test_support::native_server::NativeServer;
 use fwit_test_support::rest_api::{RestApi, read_plan};
 use fwit_worker_protocol::native::{MAX_MESSAGE_BYTES, NativeStatus, QueuedRun};
 use fwit_worker_protocol::{
-    FromWorker, OpenFile, OpenedRun, StartRequest, ToWorker, decode_message, encode_message,
+    DeleteLeftoverKeys, FromWorker, OpenFile, OpenedRun, StartRequest, ToWorker, WorkerQuery as _,
+    decode_message, encode_message,
 };
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
@@ -84,6 +86,17 @@ impl Page {
     fn run(&mut self, plan: &Value) -> Result<Box<OpenedRun>, String> {
         self.send(&ToWorker::Start(start_request(plan, "id").into()));
         self.result()
+    }
+
+    fn delete_keys(&mut self, plan: &Value, run: &InterruptedRun) -> Result<KeyRemoval, String> {
+        let (plan_json, run) = (plan.to_string(), run.clone());
+        let query = DeleteLeftoverKeys { plan_json, api_key: None, inputs: Box::default(), run };
+        self.send(&ToWorker::Query { number: 1, request: query.into() });
+        let reply = self.messages().find_map(|message| match message {
+            FromWorker::QueryResponse { reply, .. } => DeleteLeftoverKeys::unwrap_reply(reply),
+            _ => None,
+        });
+        reply.unwrap()
     }
 }
 
@@ -270,4 +283,45 @@ fn a_failed_save_is_reported_to_the_current_page_and_to_a_later_one() {
         assert_eq!(save_errors.count(), 1);
     }
     assert_eq!(server.saved_runs().len(), 1, "the temporary folder has the result");
+}
+
+#[test]
+fn the_keys_of_a_killed_run_are_deleted_unless_a_load_is_running() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let url = api.serve();
+    let operation = |name: &str, key: &str, method: &str| {
+        let request = json!({ "method": method, "path": "/items/${key}" });
+        json!({ "name": name, "kind": "write", "key": key, "pool": "values", "request": request })
+    };
+    let mut plan = read_plan(&url, "/read", 600);
+    plan["cluster"]["custom"]["operations"] =
+        json!([operation("put", "any", "PUT"), operation("delete", "forget", "DELETE")]);
+    (plan["mix"], plan["keys"]) = (json!({ "put": 1 }), json!({ "space": 5 }));
+    fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
+    api.state().items.insert("foreign".into(), json!({}));
+
+    let mut fwit = fwit_command(&folder, &["run", "plan.json", "--native"]);
+    let mut killed = fwit.stderr(std::process::Stdio::null()).spawn().unwrap();
+    let find_checkpoint = || {
+        let mut paths = fs::read_dir(folder.path()).unwrap().map(|entry| entry.unwrap().path());
+        let path = paths.find(|path| path.to_string_lossy().ends_with(".checkpoint.json"))?;
+        InterruptedRun::from_file(&fwit_run_file::read_run_file(&fs::read(path).ok()?).ok()?)
+    };
+    wait_until(|| find_checkpoint().is_some() && api.state().items.len() == 6);
+    killed.kill().unwrap();
+    killed.wait().unwrap();
+    let run = find_checkpoint().unwrap();
+
+    let server = serve(&folder, &[]);
+    let (mut page, _) = Page::connect(&server);
+    page.send(&ToWorker::Start(start_request(&read_plan(&url, "/read", 600), "id").into()));
+    wait_until(|| !api.state().requests_to("GET", "/read").is_empty());
+    assert!(page.delete_keys(&plan, &run).unwrap_err().contains("already in progress"));
+    assert!(api.state().requests_to("DELETE", "/").is_empty());
+    page.send(&ToWorker::Stop);
+    page.result().unwrap();
+
+    let removal = page.delete_keys(&plan, &run).unwrap();
+    assert!(removal.deleted == 5 && removal.is_complete(), "{removal:?}");
+    assert_eq!(Vec::from_iter(api.state().items.keys()), ["foreign"]);
 }
