@@ -489,8 +489,9 @@ impl Recorder {
         let parts = sample.latency_breakdown(wire);
         let cluster_latency = parts.redirect_plus_service_time();
         // That of the last try would leave the whole wait to the network.
-        let server_time =
-            wire.and_then(|wire| wire.server).filter(|_| sample.earlier_tries == Micros::ZERO);
+        let server_time = wire
+            .and_then(NetworkTiming::plausible_server_time)
+            .filter(|_| sample.earlier_tries == Micros::ZERO);
         let source = time_source(wire);
 
         // The page was not running during this time.
@@ -572,7 +573,7 @@ impl Recorder {
             let stall = parts.browser_queue - sample.redirect_overhead - wire.connect;
             record_latency(&mut self.stall, stall.0);
         }
-        if let Some(server_time) = wire.and_then(|wire| wire.server) {
+        if let Some(server_time) = wire.and_then(NetworkTiming::plausible_server_time) {
             record_latency(&mut self.server, server_time.0);
         }
         if sample.redirected {

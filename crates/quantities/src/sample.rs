@@ -262,6 +262,14 @@ impl NetworkTiming {
     pub fn service_time(&self) -> Micros {
         self.response_end.since(self.request_start)
     }
+
+    /// The node's processing time, unless it exceeds the service time. It is then that of another
+    /// request, whose response a cache repeats.
+    pub fn plausible_server_time(&self) -> Option<Micros> {
+        /// Servers round to whole milliseconds, and a browser's clock is coarse.
+        const ROUNDING: Micros = Micros(1_000);
+        self.server.filter(|time| *time <= self.service_time() + ROUNDING)
+    }
 }
 
 /// The HTTP version of a connection (Resource Timing's `nextHopProtocol`).

@@ -120,6 +120,21 @@ fn each_try_of_a_step_that_was_cut_off_has_ended_once() {
 }
 
 #[test]
+fn a_server_time_beyond_its_own_request_is_ignored() {
+    let mut r = single_client_recorder();
+    for (service, server) in [(201_000, 200_000), (600, 1_000), (600, 200_000)] {
+        let sample = request_sample(0, RequestOutcome::Ok, 2_000_000, service + 10);
+        let wire =
+            NetworkTiming { server: Some(Micros(server)), ..network_timing_for(&sample, service) };
+        r.record_request_issued(sample.op, sample.first_node, sample.issued);
+        r.record_request_outcome(sample, Some(sample.first_node), Some(wire), None);
+    }
+    let sums = r.measurements().total_latency_breakdown(&|_, _| true);
+    assert_eq!((sums.successes, sums.server_timed_successes, sums.server_us), (3, 2, 201_000));
+    assert_eq!(r.server_time_histogram().len(), 2);
+}
+
+#[test]
 fn late_network_timing_replaces_page_clock() {
     let mut r = single_client_recorder();
     let timed = request_sample(0, RequestOutcome::Ok, 2_000_000, 50_000);
