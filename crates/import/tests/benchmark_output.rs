@@ -141,6 +141,24 @@ fn headings_name_the_runs_of_one_text() {
 }
 
 #[test]
+fn a_duration_is_a_setting_only_if_the_output_states_it() {
+    for (name, is_setting) in [
+        ("hey-ok", false),
+        ("ab-ok", false),
+        ("pgbench-count", false),
+        ("pgbench-scripts", true),
+        ("../fixtures/wrk/latency", true),
+    ] {
+        let short = import(&read_fixture(name)).remove(0);
+        let mut long = short.clone();
+        long.window.measured_s = 10.0 * short.window.measured_s + 10.0;
+        let [short, long] = [short, long].map(|run| build_run_view(&run));
+        let settings = fwit_analysis::grouping::settings::differing_settings(&[&short, &long]);
+        assert_eq!(settings.len(), usize::from(is_setting), "{name}: {settings:?}");
+    }
+}
+
+#[test]
 fn the_outputs_of_different_programs_in_one_text_stay_apart() {
     let names = [
         "hey-half-500",

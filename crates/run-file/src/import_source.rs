@@ -17,6 +17,10 @@ pub const UNREAD_DATA: &str = "not read";
 /// The entry of an imported run's environment that says why its count and duration are not known.
 pub const ASSUMED_DURATION: &str = "assumed duration";
 
+/// The entry of an imported run's environment with the duration that its tool was given, if the file
+/// states one. Any other duration may be the result of a number of requests.
+pub const PLANNED_DURATION: &str = "planned duration";
+
 /// The entry of an imported run's environment with the step of its latencies, if that is coarse.
 pub const LATENCY_STEP_US: &str = "latencies rounded to, µs";
 

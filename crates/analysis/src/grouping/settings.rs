@@ -5,6 +5,7 @@ use fwit_plan::plan::fields::{field_label, format_field_value_with_unit};
 use fwit_plan::plan::name::{LEADER_NOT_AMONG_NODES, NOT_STICKY, STICKY};
 use fwit_quantities::units::{Micros, capitalize, format_planned_duration};
 use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
+use fwit_run_file::import_source::{IMPORTED_PROTOCOL, PLANNED_DURATION};
 use fwit_run_file::text_format::format_count_with_noun;
 
 use crate::run::compare::{PlanDifference, diff_run_plans};
@@ -244,8 +245,11 @@ fn differing_duration(runs: &[&RunView]) -> Option<DifferingSetting> {
     let has_timed_run = runs.iter().any(|run| !run.file.plan.load.has_count_limit());
     let differs =
         lengths_s().any(|long| lengths_s().any(|short| long > MAX_SAME_DURATION_RATIO * short));
-    // A file without a duration has 0.
-    let is_unknown = runs.iter().any(|run| run.is_imported() && run.file.window.measured_s == 0.0);
+    // Without a plan, only the file can say that its duration was a setting.
+    let is_unknown = runs.iter().any(|RunView { file, .. }| {
+        file.plan.cluster.protocol == IMPORTED_PROTOCOL
+            && !file.environment.contains_key(PLANNED_DURATION)
+    });
     if !has_timed_run || !differs || is_unknown {
         return None;
     }

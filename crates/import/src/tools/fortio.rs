@@ -13,7 +13,7 @@
 
 use std::collections::BTreeMap;
 
-use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, PLANNED_DURATION};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -127,6 +127,8 @@ fn parse_fortio_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
     };
     let requested_s = || parse_go_duration_us(file.requested_duration.as_str()?).map(|us| us / 1e6);
     draft.duration_s = parse_duration_s(&file.actual_duration, unit).or_else(requested_s);
+    let planned = requested_s().and(file.requested_duration.as_str());
+    draft.environment.extend(planned.map(|time| (PLANNED_DURATION.into(), time.into())));
     let threads = parse_count(&file.num_threads).filter(|n| *n <= 1_000_000);
     draft.clients_planned = threads.and_then(|n| u32::try_from(n).ok());
     // “max” is not a rate.

@@ -2,7 +2,7 @@
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, PLANNED_DURATION};
 
 use super::drafts::{check_duration, mean_us, new_draft};
 use super::{Tool, ToolRun, failed_fraction};
@@ -133,6 +133,7 @@ fn add_settings(draft: &mut RunDraft, totals: &Lines<'_>, test: Option<&str>) {
         ("threads", totals.text("number of threads:")),
         ("scale", totals.text("scaling factor:")),
         ("query mode", totals.text("query mode:")),
+        (PLANNED_DURATION, totals.text("duration:")),
         ("test", test.map(script_name)),
     ] {
         draft.environment.extend(value.map(|value| (name.into(), quote_line(value).into())));

@@ -14,7 +14,9 @@
 
 use fwit_plan::url_parts::has_scheme;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
+use fwit_run_file::import_source::{
+    LatencyDetail, OmissionCorrection, PLANNED_DURATION, ReportedSummary,
+};
 
 use super::drafts::check_duration;
 use super::{Tool, ToolRun};
@@ -91,6 +93,10 @@ fn read_test(lines: &Lines<'_>) -> WrkTestOutput {
     let (corrected, uncorrected) = distributions.sections("Latency Distribution.*Uncorrected");
     WrkTestOutput {
         url: lines.text(TITLE).unwrap_or_default().into(),
+        planned_duration: lines
+            .all
+            .iter()
+            .find_map(|line| Some(parse_title_line(&line.text)?.0.into())),
         concurrency: connections.first().copied(),
         // Without a calibration, wrk2 has no rates to average.
         is_wrk2: lines
@@ -112,7 +118,7 @@ fn read_test(lines: &Lines<'_>) -> WrkTestOutput {
 pub(crate) fn is_wrk_output(head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
     let mut lines = text.lines();
-    let has_title = lines.any(|line| url_from_title_line(line).is_some());
+    let has_title = lines.any(|line| parse_title_line(line).is_some());
     let next = lines.find(|line| !line.trim().is_empty());
     let has_banner =
         has_title && next.is_some_and(|next| parse_threads_and_connections(next).is_some());
@@ -138,10 +144,10 @@ fn is_command_line_option(arg: &str) -> bool {
     arg.starts_with('-')
 }
 
-/// The address in `Running 30s test @ http://…`.
-fn url_from_title_line(line: &str) -> Option<&str> {
+/// The duration and the address in `Running 30s test @ http://…`.
+fn parse_title_line(line: &str) -> Option<(&str, &str)> {
     let (time, url) = line.split_once("Running ")?.1.split_once(" test @ ")?;
-    (!time.contains(' ')).then(|| url.trim())
+    (!time.contains(' ')).then(|| (time, url.trim()))
 }
 
 /// Threads and connections in `12 threads and 400 connections`.
@@ -204,6 +210,7 @@ struct Concurrency {
 #[derive(Debug, Default)]
 struct WrkTestOutput {
     url: String,
+    planned_duration: Option<String>,
     concurrency: Option<Concurrency>,
     is_wrk2: bool,
     mean_us: Option<f64>,
@@ -238,6 +245,10 @@ impl WrkTestOutput {
         let mut draft =
             RunDraft::new(SourceInfo { tool: "wrk", format, unit, carries, corrected, latency });
         draft.duration_s = self.duration_s;
+        let planned = self.planned_duration.as_deref();
+        draft
+            .environment
+            .extend(planned.map(|time| (PLANNED_DURATION.into(), quote_line(time).into())));
         if let Some(Concurrency { threads, connections }) = self.concurrency {
             draft.clients_planned = Some(connections);
             draft.environment.push(("threads".into(), threads.to_string().into()));
