@@ -141,6 +141,39 @@ fn headings_name_the_runs_of_one_text() {
 }
 
 #[test]
+fn a_label_does_not_reach_past_other_text() {
+    for name in [
+        "k6-ok",
+        "hey-few",
+        "oha-ok",
+        "ab-ok",
+        "pgbench-scripts",
+        "sysbench-oltp",
+        "../fixtures/wrk/latency",
+    ] {
+        let text = read_fixture(name);
+        let names_below = |labels: [&str; 4]| {
+            let runs = import(&labels.map(|label| format!("{label}\n\n{text}\n")).concat());
+            Vec::from_iter(
+                runs.into_iter().map(|run| run.name.split_once(": ").unwrap().1.to_owned()),
+            )
+        };
+        for other in ["proxy (cached) + app:", "______\n+ cache", "Then I tried this, too!"] {
+            let names = names_below(["app:", other, other, "static:"]);
+            assert_eq!([&names[0], &names[3]], ["app", "static"], "{name}: {other}");
+            assert!(names[1..3].iter().all(|name| name.starts_with("line ")), "{name}: {names:?}");
+            assert_ne!(names[1], names[2], "{name}: {other}");
+        }
+    }
+    let text = read_fixture("hey-few");
+    let runs = import(&format!("app:\n{text}\nhey -n 9 http://a/\n{text}static:\n{text}"));
+    assert_eq!(
+        Vec::from_iter(runs.iter().map(|run| &run.name)),
+        ["hey: app", "hey: app", "hey: static"]
+    );
+}
+
+#[test]
 fn a_duration_is_a_setting_only_if_the_output_states_it() {
     for (name, is_setting) in [
         ("hey-ok", false),

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::line::{Line, LineUse};
 use super::pattern::Pattern;
-use super::tools::TOOLS;
+use super::tools::{TOOLS, Tool};
 
 /// From the outermost level to the innermost.
 const HEADINGS: [&str; 10] = [
@@ -36,12 +36,18 @@ type Outline<'a> = [&'a str; LEVELS];
 /// From this level on, a heading has no markup of its own, and may as well label a note.
 const FIRST_PLAIN_LEVEL: usize = 6;
 
+fn plain_levels() -> impl Iterator<Item = usize> {
+    (0..LEVELS).filter(|level| level % HEADINGS.len() >= FIRST_PLAIN_LEVEL)
+}
+
 /// Follows the headings through the text between the outputs.
 #[derive(Default)]
 struct OutlineReader<'a> {
     outline: Outline<'a>,
     /// For each level, whether its title is only guessed to be one.
     is_guessed: [bool; LEVELS],
+    /// The outermost level whose label has ended, unless a heading has taken its place.
+    ended_level: Option<usize>,
     is_in_code: bool,
 }
 
@@ -80,6 +86,21 @@ impl<'a> OutlineReader<'a> {
         self.is_guessed[level..].fill(false);
         self.outline[level] = title;
         self.is_guessed[level] = is_guessed;
+        self.ended_level = self.ended_level.filter(|ended| *ended < level);
+    }
+
+    fn has_plain_label(&self) -> bool {
+        plain_levels().any(|level| !self.outline[level].is_empty())
+    }
+
+    /// Text after an output may be a label of any form, so earlier labels don't reach past it.
+    fn end_plain_labels(&mut self) {
+        for level in plain_levels() {
+            if !std::mem::take(&mut self.outline[level]).is_empty() {
+                self.is_guessed[level] = false;
+                self.ended_level = Some(self.ended_level.map_or(level, |ended| ended.min(level)));
+            }
+        }
     }
 
     fn end_guessed_headings(&mut self) {
@@ -111,41 +132,76 @@ fn is_command(line: &Line) -> bool {
     TOOLS.iter().any(|tool| line.arguments_of(tool.name).is_some())
 }
 
-/// One name per run; empty without a heading. Each list has the lines from the start of the
-/// previous run, which must have been read. Runs with equal names become repeats, so those that
-/// share a guessed heading also get the line at which they begin.
-pub(super) fn name_by_headings<'a>(lines_above: impl Iterator<Item = &'a [Line]>) -> Vec<String> {
+/// Whether the lines after the results of a tool have more than its own output, commands and headings.
+fn has_other_text(lines: &[Line], tool: &Tool, headings: &[Pattern]) -> bool {
+    let own = [tool.settings, tool.details].map(Pattern::new);
+    !lines.iter().all(|line| {
+        is_fence(line)
+            || is_command(line)
+            || headings.iter().chain(&own).any(|pattern| pattern.matches(line))
+    })
+}
+
+/// One name per run; empty without a heading. Each run has its tool, and the lines from the start of
+/// the previous run, which must have been read. Runs with equal names become repeats, so a run also
+/// gets the line at which it begins if it shares a guessed heading, or follows the end of a label.
+pub(super) fn name_by_headings<'a>(
+    runs: impl Iterator<Item = (&'a Tool, &'a [Line])>,
+) -> Vec<String> {
     let patterns = HEADINGS.map(Pattern::new);
     let plain_title = Pattern::new(PLAIN_TITLE);
     let mut reader = OutlineReader::default();
     let mut outlines = Vec::new();
-    let mut lines_of_guessed = Vec::new();
+    let mut places = Vec::new();
     let mut titles = Vec::new();
-    for above in lines_above {
+    let mut previous_tool = None;
+    for (tool, above) in runs {
         let after_results = above.rsplit(|line| line.usage.get() != LineUse::Ignored).next();
         let after_results = after_results.unwrap_or_default();
+        if let Some(previous) = previous_tool.replace(tool)
+            && reader.has_plain_label()
+            && has_other_text(after_results, previous, &patterns)
+        {
+            reader.end_plain_labels();
+        }
         reader.read(above, above.len() - after_results.len(), &patterns, &plain_title);
         outlines.push(reader.outline);
-        let is_guessed = reader.is_guessed.contains(&true);
-        lines_of_guessed.push(above.last().filter(|_| is_guessed).map(|line| line.number + 1));
+        places.push(OutputPlace {
+            line: above.last().map_or(1, |line| line.number + 1),
+            has_guessed_heading: reader.is_guessed.contains(&true),
+            follows_ended_label: reader.ended_level.is_some(),
+        });
         let title = after_results.last().filter(|line| plain_title.matches(line));
         titles.extend(title.map(|line| line.text.clone()));
     }
-    let has_no_headings = outlines.iter().all(|outline| *outline == outlines[0]);
+    let has_no_headings = outlines
+        .iter()
+        .zip(&places)
+        .all(|(outline, place)| *outline == outlines[0] || place.follows_ended_label);
     if has_no_headings && titles.len() > 1 && BTreeSet::from_iter(&titles).len() == outlines.len() {
         return without_common_start(titles);
     }
     let levels = distinguishing_levels(&outlines);
     let names =
         without_common_start(outlines.iter().map(|outline| name_of(outline, &levels)).collect());
-    let distinct = |(name, line): (&String, Option<u64>)| {
+    let distinct = |(name, place): (&String, OutputPlace)| {
         let is_shared = names.iter().filter(|other| *other == name).count() > 1;
-        match line.filter(|_| is_shared && !has_no_headings) {
-            Some(line) => format!("{name}, line {line}"),
-            None => name.clone(),
+        let is_doubtful =
+            place.follows_ended_label || place.has_guessed_heading && !levels.is_empty();
+        match name.as_str() {
+            "" if place.follows_ended_label => format!("line {}", place.line),
+            _ if is_shared && is_doubtful => format!("{name}, line {}", place.line),
+            _ => name.clone(),
         }
     };
-    names.iter().zip(lines_of_guessed).map(distinct).collect()
+    names.iter().zip(places).map(distinct).collect()
+}
+
+struct OutputPlace {
+    /// The line after the text above it.
+    line: u64,
+    has_guessed_heading: bool,
+    follows_ended_label: bool,
 }
 
 /// The level and the title. The tools' own headings, such as `Latency distribution:`, don't count.

@@ -39,7 +39,7 @@ pub(super) fn read_runs(
     let results: Vec<_> = results
         .collect::<Result<_, _>>()
         .map_err(|reason| ImportError::no_requests(&format, &reason))?;
-    let headings = name_by_headings(runs.iter().map(|run| run.lines.above));
+    let headings = name_by_headings(runs.iter().map(|run| (run.tool, run.lines.above)));
     let mut drafts = Vec::new();
     let mut without_results = Vec::new();
     for ((run, result), heading) in runs.iter().zip(results).zip(&headings) {
