@@ -253,4 +253,73 @@ fn a_trial_creates_once_and_reports_what_remains() {
     assert_eq!(state.requests.iter().filter(|request| request.method != "GET").count(), 1);
     let expected = ["Left behind: 1 record of “create”: 100.", "always_creates"];
     assert!(expected.iter().all(|part| printed.text.contains(part)), "{printed:?}");
+    assert!(printed.code == 4 && !printed.text.contains("second create"), "{printed:?}");
+}
+
+#[test]
+fn a_download_from_another_origin_passes_if_the_plan_expects_it() {
+    let (api, files) = (RestApi::default(), RestApi::default());
+    let (url, files_url) = (api.serve(), files.serve());
+    let base = files_url.clone();
+    api.respond_instead(move |request, _| {
+        let page = request.path.strip_prefix("/to")?;
+        Some((302, json!({ "location": format!("{base}{page}") })))
+    });
+    files.respond_instead(|_, _| Some((200, json!("%PDF-1.7"))));
+    let folder = TempDir::new().unwrap();
+    for (page, expect, code) in [
+        ("file", "{status: 302}", 0),
+        ("file", "{starts_with: '%PDF'}", 0),
+        ("file", "{status: 200}", 4),
+        ("login", "{status: 302}", 4),
+    ] {
+        let plan = format!("url: {url}\nsteps: [{{get: /to/{page}, expect: {expect}}}]");
+        fs::write(folder.path().join("plan.yaml"), plan).unwrap();
+        let flags = format!("-H 'Cookie: session=s3ss10n' -c 1 -n 5 --trust {files_url} --strict");
+        let printed = run_line(folder.path(), &format!("run plan.yaml --native {flags}"));
+        assert_eq!(printed.code, code, "{page}, {expect}: {printed:?}");
+    }
+}
+
+#[test]
+fn the_json_summary_has_the_added_requests_and_what_remains() {
+    let api = RestApi::default();
+    let steps = "steps: [{post: /items, think: 2s}, {put: /done}]";
+    let folder = TempDir::new().unwrap();
+    fs::write(folder.path().join("plan.yaml"), format!("url: {}\n{steps}", api.serve())).unwrap();
+    let args = [
+        "run",
+        "plan.yaml",
+        "--native",
+        "-c",
+        "3",
+        "-z",
+        "1s",
+        "--set",
+        "warmup=0s",
+        "--no-save",
+        "--json",
+    ];
+    let output = crate::fwit_command(&folder, &args).output().unwrap();
+    let summary: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let server = api.state();
+    assert_eq!(summary["left_behind"][0]["count"], server.items.len(), "{summary}");
+    assert_eq!(summary["added_requests"][0]["sent"], server.requests_to("PUT", "/done").len());
+}
+
+#[test]
+fn a_built_in_protocol_announces_its_writes_and_their_cleanup() {
+    let (url, folder) = (RestApi::default().serve(), TempDir::new().unwrap());
+    for (flags, end) in
+        [("", "then deletes them."), ("--set cleanup=false", "and leaves them there.")]
+    {
+        let line = format!("run {url} --protocol consul --native -c 1 -n 1 --no-save {flags}");
+        let printed = run_line(folder.path(), &line);
+        assert!(
+            printed
+                .text
+                .contains(&format!("Writes test keys to {}, {end}", &url["http://".len()..])),
+            "{printed:?}"
+        );
+    }
 }

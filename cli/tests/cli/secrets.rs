@@ -553,14 +553,51 @@ fn a_redirect_to_a_trusted_origin_goes_without_credentials() {
 }
 
 #[test]
-fn an_experiment_is_resumed_with_its_kept_values_and_the_supplied_credentials() {
+fn a_trusted_origin_gets_credentials_only_as_the_leader() {
+    let hint = json!({ "hint": { "pointer": "/leader" } });
+    let leader = json!({ "request": { "method": "GET", "path": "/status" }, "leads": { "pointer": "/leads", "is": true } });
+    let status = json!({ "leader": leader });
+    for (fields, path, is_hinted, is_reached, is_leader) in [
+        (&hint, "/file", false, true, false),
+        (&hint, "/read", false, true, false),
+        (&hint, "/read", true, true, true),
+        (&status, "/file", false, false, false),
+        (&status, "/read", false, true, true),
+    ] {
+        let (api, other) = (RestApi::default(), RestApi::default());
+        let (url, other_url) = (api.serve(), other.serve());
+        let location = format!("{other_url}{path}");
+        let redirect = json!({ "location": location, "leader": is_hinted.then_some(&other_url) });
+        api.respond_instead(move |request, _| match &*request.path {
+            "/status" => Some((200, json!({ "leads": true }))),
+            "/read" => Some((if is_hinted { 421 } else { 307 }, redirect.clone())),
+            _ => None,
+        });
+        let mut plan = fwit_test_support::rest_api::read_plan(&url, "/read", 1);
+        let protocol = plan["cluster"]["custom"].as_object_mut().unwrap();
+        protocol.extend(fields.as_object().unwrap().clone());
+        let folder = TempDir::new().unwrap();
+        fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
+        let flags = format!("{} -n 4 --trust {other_url}", shell_words::join(HEADER_FLAGS));
+        let printed = crate::run_line(folder.path(), &format!("run plan.json --native {flags}"));
+
+        let context = format!("{fields}, {path}, {is_hinted}: {printed:?}");
+        let received = &other.state().requests;
+        assert!(!api.state().requests_to("GET", "/read").is_empty(), "{context}");
+        assert_eq!(!received.is_empty(), is_reached, "{context}");
+        assert_eq!(!secrets_in(&format!("{received:?}")).is_empty(), is_leader, "{context}");
+    }
+}
+
+#[test]
+fn an_experiment_is_resumed_with_the_flags_that_its_error_lists() {
     const CODE: &str = "Zk3vQ9xL+2mN8pR4tW7yB%3D%3D";
     let api = RestApi::default();
     let url = api.serve();
-    let (folder, state) = (TempDir::new().unwrap(), TempDir::new().unwrap());
+    let folder = TempDir::new().unwrap();
     let command = |args: &[&str]| {
         let mut command = fwit_command(&folder, &[&["experiment", "--native"], args].concat());
-        command.env("XDG_STATE_HOME", state.path()).stdout(Stdio::null());
+        command.stdout(Stdio::null());
         command
     };
     let run_until_first_request = |args: &[&str]| {
@@ -579,18 +616,15 @@ fn an_experiment_is_resumed_with_its_kept_values_and_the_supplied_credentials() 
     run_until_first_request(&[&a, &b, "-c", "1", "-o", "e.json"]);
     let saved = fs::read_to_string(folder.path().join("e.json")).unwrap();
     assert!(!saved.contains("Zk3vQ9xL") && !saved.contains(LITERAL));
-    let mut kept = fs::read_dir(state.path().join("fwit/experiments")).unwrap();
-    assert!(!fs::read_to_string(kept.next().unwrap().unwrap().path()).unwrap().contains(LITERAL));
 
-    let error_of =
-        |args: &[&str]| String::from_utf8(command(args).output().unwrap().stderr).unwrap();
-    let error = error_of(&["e.json"]);
-    assert!(error.contains("password=VALUE") && !error.contains("“code"), "{error}");
-    let secret = ["--secret", "password=Literal7"];
-    assert!(run_until_first_request(&["e.json", secret[0], secret[1]]).ends_with(&query));
-
-    fs::write(folder.path().join("moved.json"), saved.replace("127.0.0.1", "localhost")).unwrap();
-    assert!(error_of(&["moved.json", secret[0], secret[1]]).contains("“code"));
+    let error = String::from_utf8(command(&["e.json"]).output().unwrap().stderr).unwrap();
+    let listed = shell_words::split(&error[error.find("--secret").unwrap()..]).unwrap();
+    let values = ["", CODE, "", "Literal7"];
+    assert_eq!(listed.len(), values.len(), "{error}");
+    let flags = listed.iter().zip(values).map(|(flag, value)| flag.replace("VALUE", value));
+    let args = Vec::from_iter(["e.json".to_owned()].into_iter().chain(flags));
+    let args = Vec::from_iter(args.iter().map(String::as_str));
+    assert!(run_until_first_request(&args).ends_with(&query));
 }
 
 #[test]

@@ -95,7 +95,7 @@ pub struct Recorder {
     statuses: Vec<(u16, u64)>,
     /// The measured requests of revoked clients that were refused. They count as aborted.
     pub expected_refusals: u64,
-    /// The tries of the measured window that are only traffic.
+    /// The tries of the measured window that have ended, but count as neither a success nor an error.
     pub measured_polls: u64,
     /// Redirects and polls. As `unsent`, the requests that this machine had no resources to send.
     pub traffic: TrafficCounts,
@@ -284,10 +284,14 @@ impl Recorder {
         }
     }
 
-    /// A polled step was cut off between two tries. Its last try becomes its one request.
+    /// A polled step was cut off between two tries. Its last try becomes its one request. That
+    /// try stays among the `polls` of its second, as evidence that the server responded then.
     pub(crate) fn record_step_cut_off(&mut self, step: StepPlace, sample: &RequestSample) {
         self.counts_mut(self.phase_at(sample.issued), sample.first_node, sample.op).issued += 1;
         self.traffic.polls = self.traffic.polls.saturating_sub(1);
+        if sample.outcome.is_error() && self.is_in_measured_window(sample.issued) {
+            self.measured_polls = self.measured_polls.saturating_sub(1);
+        }
         self.count_outcome(sample, None);
         self.count_unsuccessful(sample);
         self.record_lower_bounds(sample, None);
@@ -485,8 +489,9 @@ impl Recorder {
         let parts = sample.latency_breakdown(wire);
         let cluster_latency = parts.redirect_plus_service_time();
         // That of the last try would leave the whole wait to the network.
-        let server_time =
-            wire.and_then(|wire| wire.server).filter(|_| sample.earlier_tries == Micros::ZERO);
+        let server_time = wire
+            .and_then(NetworkTiming::plausible_server_time)
+            .filter(|_| sample.earlier_tries == Micros::ZERO);
         let source = time_source(wire);
 
         // The page was not running during this time.
@@ -568,7 +573,7 @@ impl Recorder {
             let stall = parts.browser_queue - sample.redirect_overhead - wire.connect;
             record_latency(&mut self.stall, stall.0);
         }
-        if let Some(server_time) = wire.and_then(|wire| wire.server) {
+        if let Some(server_time) = wire.and_then(NetworkTiming::plausible_server_time) {
             record_latency(&mut self.server, server_time.0);
         }
         if sample.redirected {

@@ -29,6 +29,8 @@ pub(crate) const MAX_REDIRECTS: u32 = 5;
 pub(crate) struct MovedRequest {
     pub node: u16,
     pub origin: String,
+    /// Whether it goes without credentials, because it has left the nodes and their leader.
+    pub is_anonymous: bool,
     pub http: ProtocolRequest<'static>,
     /// The captured headers of the redirect. Its `Location` often has a new item's ID.
     pub headers: ForeignHeaders,
@@ -193,6 +195,22 @@ impl Exchange {
     /// Whether a request for `path` has ended on another page whose path names a login.
     pub fn has_reached_login_path(&self, path: &str) -> bool {
         self.other_page().is_some_and(|page| is_login_path(page.unmasked())) && !is_login_path(path)
+    }
+
+    /// The outcome in the run's counts and log. With `needs_record`, as for a step of a flow, “not
+    /// found” and a conflict are errors.
+    pub fn counted_outcome(&self, needs_record: bool) -> RequestOutcome {
+        match self.outcome {
+            // The refusal of a revoked client is neither a success nor an error.
+            _ if self.is_expected_refusal => RequestOutcome::Aborted,
+            // Nothing is known of how long the job would have taken.
+            _ if self.readiness == Readiness::TooLate => RequestOutcome::Timeout,
+            RequestOutcome::NotFound | RequestOutcome::Conflict if needs_record => {
+                RequestOutcome::Rejected
+            }
+            RequestOutcome::Ok if self.captured.is_err() => RequestOutcome::WrongAnswer,
+            outcome => outcome,
+        }
     }
 
     /// The outcome for the requested record, for the verification and the cleanup.
