@@ -5,6 +5,7 @@
 //! interval, a message says why and what to do. The same files always give the same intervals. The
 //! work is done in steps, so that a worker can report its progress and be stopped.
 
+mod of_metrics;
 mod other_load;
 pub mod regression;
 pub mod view;

@@ -1,13 +1,11 @@
 //! Confidence intervals for separate runs and for their ratios, sent from worker to page. Latencies
 //! are in microseconds.
 
-use fwit_quantities::ratio::format_ratio_short;
 use fwit_quantities::sample::Measure;
 use fwit_stats::sections::{MIN_SECONDS_FOR_INTERVAL, SECTION_COUNT};
 use serde::{Deserialize, Serialize};
 
-use crate::judgement::{Estimate, Metric, Scope, Statistic};
-use crate::run::compare::{ControlRun, run_letter};
+use crate::judgement::Scope;
 
 /// The percentiles that have intervals.
 pub const INTERVAL_QUANTILES: [f64; 12] =
@@ -30,7 +28,7 @@ pub struct IntervalEstimate {
 impl IntervalEstimate {
     /// The interval of a ratio, moved to the ratio that is shown. That comes from the histograms of
     /// whole runs, which have a higher resolution than those of seconds.
-    fn moved_to(self, ratio: f64) -> Option<[f64; 2]> {
+    pub(super) fn moved_to(self, ratio: f64) -> Option<[f64; 2]> {
         let factor = ratio / self.value;
         let ends = [(self.low * factor).min(ratio), (self.high * factor).max(ratio)];
         (ratio > 0.0 && self.value > 0.0 && ends.iter().all(|end| end.is_finite())).then_some(ends)
@@ -85,68 +83,6 @@ pub struct ComparisonIntervals {
 }
 
 impl ComparisonIntervals {
-    /// The ratio of a run's value to that of the first run.
-    pub(crate) fn ratio_of(
-        &self,
-        metric: &Metric,
-        measure: Measure,
-        run: usize,
-    ) -> Option<IntervalEstimate> {
-        let of_scope = self.scopes.iter().find(|intervals| intervals.scope == metric.scope)?;
-        let ratios = of_scope.ratios.get(run)?.as_ref()?;
-        match metric.statistic {
-            Statistic::Throughput => ratios.rate,
-            Statistic::Percentile(p) if measure == self.measure => {
-                *ratios.at.get(interval_quantile_index(p)?)?
-            }
-            _ => None,
-        }
-    }
-
-    /// For the estimate of a run against the first one.
-    pub(crate) fn interval_of(
-        &self,
-        estimate: &Estimate,
-        measure: Measure,
-        run: usize,
-    ) -> Option<[f64; 2]> {
-        self.ratio_of(&estimate.metric, measure, run)?.moved_to(estimate.ratio)
-    }
-
-    /// Runs without one of these `names` get their letter.
-    pub fn describe_problems(&self, names: &[String]) -> Vec<String> {
-        let describe = |(run, problem): &(usize, IntervalProblem)| {
-            problem.describe(names.get(*run).unwrap_or(&run_letter(*run)))
-        };
-        self.problems.iter().map(describe).collect()
-    }
-
-    /// How much results vary without a change. `None` if the control has no intervals. `names` are
-    /// those of the compared runs.
-    pub fn describe_control(
-        &self,
-        control: &ControlRun,
-        measure: Measure,
-        names: &[String],
-    ) -> Option<String> {
-        let change = |statistic| {
-            let metric = Metric::new(statistic, Scope::All);
-            let ratio = self.ratio_of(&metric, measure, control.index(names.len()))?;
-            Some(format!("{} {}", metric.name, format_ratio_short(ratio.value)))
-        };
-        let statistics =
-            [Statistic::Throughput, Statistic::Percentile(0.5), Statistic::Percentile(0.99)];
-        let changes = Vec::from_iter(statistics.into_iter().filter_map(change));
-        let name = control.run.and_then(|run| names.get(run)).unwrap_or(&control.name);
-        let first = names.first()?;
-        (!changes.is_empty()).then(|| {
-            format!(
-                "“{name}” has the settings of “{first}”, and differs by {}.",
-                changes.join(", ")
-            )
-        })
-    }
-
     /// The intervals of an operation, or of all operations together.
     pub fn for_operation(&self, op: Option<&str>) -> Option<&OperationIntervals> {
         self.scopes.iter().find(|intervals| intervals.scope == Scope::of_operation(op))
