@@ -16,6 +16,9 @@ use super::test_results::{
 use crate::checks::{Check, CheckKind, CheckStatus};
 use crate::judgement::{Basis, Certainty, Estimate, JudgedMetric, Metric, Outcome, Verdict};
 
+/// Ratios that differ by less look the same. Equal pairs have an interval that is narrower still.
+const MAX_ROUNDING_OF_RATIO: f64 = 0.001;
+
 /// A metric that both variants have in every pair.
 #[derive(Clone, Debug)]
 pub(super) struct PairedValues {
@@ -119,6 +122,7 @@ impl PairTests<'_> {
         // The change is that of the two means. Only if outliers or a drift have moved it out of its
         // confidence interval is it the estimate that allows for those.
         let is_distorted = has_ratios
+            && (estimate.ratio / comparison.ratio() - 1.0).abs() > MAX_ROUNDING_OF_RATIO
             && interval.is_some_and(|[low, high]| !(low..=high).contains(&estimate.ratio));
         let ratio = if is_distorted { comparison.ratio() } else { estimate.ratio };
         Estimate { ratio, interval, basis, is_approximate: is_distorted, ..estimate }
