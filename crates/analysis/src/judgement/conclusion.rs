@@ -330,6 +330,17 @@ impl Judgement {
             && judged.all(JudgedMetric::is_equivalent)
     }
 
+    /// `None` if the `named` figures have a slower latency, which usually takes the tail along, or
+    /// more failures, which matter more.
+    pub fn worse_tail_besides(&self, named: &[JudgedMetric]) -> Option<&JudgedMetric> {
+        let is_worse = |judged: &&JudgedMetric| judged.verdict.outcome() == Outcome::Worse;
+        let mut costs = named.iter().filter(is_worse).map(|judged| &judged.estimate.metric);
+        if costs.any(|metric| metric.is_latency() || metric.counts_failures()) {
+            return None;
+        }
+        most_important(self.nameable().filter(is_worse).filter(|it| it.estimate.metric.is_tail()))
+    }
+
     /// An unproven change that is too large to omit when a variant is called the best.
     pub fn possible_broad_cost(&self) -> Option<&JudgedMetric> {
         most_important(

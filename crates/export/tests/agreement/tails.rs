@@ -68,7 +68,7 @@ fn a_tail_that_is_three_times_worse_is_reported() {
                 .any(|it| it.estimate.metric.is_tail() && it.verdict.outcome() == Outcome::Worse),
         );
     }
-    println!("{reported} of {PAIRS} worse tails are in the headline");
+    println!("{reported} of {PAIRS} worse tails are reported");
     assert!(100 * reported >= 95 * PAIRS, "{reported} of {PAIRS}");
 }
 

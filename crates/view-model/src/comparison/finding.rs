@@ -151,8 +151,8 @@ pub enum Finding<'a> {
         op: &'a str,
         is_only: bool,
     },
-    /// Empty if no other step has changed.
-    FurtherSteps(Vec<&'a JudgedMetric>),
+    FurtherChanges(Vec<&'a JudgedMetric>),
+    NoOtherStep,
     FailingOperations(Vec<&'a str>),
     OpenFigures(Conclusion<'a>, &'a Judgement),
     OtherLoad(SideEffect<'a>),

@@ -214,7 +214,7 @@ fn find_main_change<'a>(input: HeadlineInput<'a>, caveats: &Caveats) -> RankedFi
         Vec::from_iter(groups.iter().map(|group| Conclusion::new(&table.judgements_of(*group))));
     let main = most_important_conclusion(&conclusions);
     let (group, conclusion) = (groups[main], conclusions[main]);
-    let figures = Vec::from_iter(conclusion.findings().cloned());
+    let mut figures = Vec::from_iter(conclusion.findings().cloned());
     let row =
         figures.first().and_then(|it| row_of(table, group, it)).unwrap_or(table.cells.len() - 1);
     let (is_sweep, is_pair) = (table.cells.len() > 1, groups.len() == 1);
@@ -230,9 +230,13 @@ fn find_main_change<'a>(input: HeadlineInput<'a>, caveats: &Caveats) -> RankedFi
     if findings.len() == 1 {
         findings.extend(explain_conclusion(input, conclusion, caveats));
     }
+    let judgement = table.cells[row][group].shown_judgement();
+    if let Some(tail) = judgement.worse_tail_besides(&figures).filter(|_| !is_sweep) {
+        findings.insert(1, Finding::FurtherChanges(vec![tail]));
+        figures.push(tail.clone());
+    }
     findings.extend(other_load.filter(|_| is_sweep).map(Finding::OtherLoad));
     if is_pair {
-        let judgement = table.cells[row][group].shown_judgement();
         findings.extend(find_failing_operations(input, judgement, &figures).filter(|_| !is_sweep));
         findings.push(Finding::OpenFigures(conclusion, judgement));
     }

@@ -197,11 +197,9 @@ pub(super) fn describe_finding(finding: &Finding, names: Names) -> Vec<String> {
         Finding::FailingStep { op, is_only } => {
             format!("{} of them fail at “{op}”.", if *is_only { "All" } else { "Most" })
         }
-        Finding::FurtherSteps(steps) if steps.is_empty() => {
-            "No other step has clearly changed.".into()
-        }
-        Finding::FurtherSteps(steps) => {
-            let changes = Vec::from_iter(steps.iter().map(|step| step.describe("")));
+        Finding::NoOtherStep => "No other step has clearly changed.".into(),
+        Finding::FurtherChanges(changes) => {
+            let changes = Vec::from_iter(changes.iter().map(|judged| judged.describe("")));
             format!("Also: {}.", join_some_with_and(&changes, MAX_NAMED))
         }
         Finding::FailingOperations(operations) => {

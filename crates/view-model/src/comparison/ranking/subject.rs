@@ -127,8 +127,10 @@ impl<'a> Passes<'a> {
             cost: worse_tail.filter(|_| pass.verdict.outcome() == Outcome::Better),
         };
         let are_others_known = step.is_some() && others.iter().all(|it| it.verdict.is_comparable());
-        let further =
-            (!changed.is_empty() || are_others_known).then_some(Finding::FurtherSteps(changed));
+        let further = match changed.is_empty() {
+            true => are_others_known.then_some(Finding::NoOtherStep),
+            false => Some(Finding::FurtherChanges(changed)),
+        };
         Some((Finding::PassTime(time), further))
     }
 }

@@ -161,7 +161,7 @@ fn find_in_sweep<'a>(
     main.stale = ranked_row(row).most_stale_of(&main.groups);
     main.gains.clone_from(&figures);
     let changes =
-        (!figures.is_empty()).then(|| Finding::ChangesInRow { row, group, changes: figures });
+        (!figures.is_empty()).then_some(Finding::ChangesInRow { row, group, changes: figures });
     let ranked = RankedFindings::new(Finding::Best(main), row, group).with(changes);
     Some(match outcomes.len() > MAX_FURTHER_OUTCOMES {
         true => ranked.with([Finding::WinnerVaries]),
