@@ -25,7 +25,7 @@ fn simulate(plan: &Value, id: &str) -> RunView {
     build_run_view(&simulate_plan(plan, id, None, &Default::default()))
 }
 
-fn compare(runs: &[&RunView], tabs: BuiltTabs) -> Document {
+pub fn compare(runs: &[&RunView], tabs: BuiltTabs) -> Document {
     let grouping = Grouping::new(runs, &[], &GroupingChoice::default());
     let names = grouping.run_names(runs);
     comparison_document(ComparisonInput {
@@ -187,4 +187,24 @@ fn the_csv_has_the_medians_of_the_groups_of_clients() {
     let typical_ms: f64 =
         line.split_once(",ms,").unwrap().1.split(',').next().unwrap().parse().unwrap();
     assert!((19.0..23.0).contains(&typical_ms) && line.ends_with(",better,cluster"), "{line}");
+}
+
+#[test]
+fn a_change_of_the_median_of_all_reads_is_not_shown_beside_the_medians_of_groups() {
+    let nodes = [50, 20, 20].map(|ms| json!({ "distance": { "mean_ms": ms, "jitter_ms": 4 } }));
+    // The two reads take different times, so no group has one median of both.
+    let runs = [1, 2].map(|seed| {
+        let plan = json!({
+            "seed": seed,
+            "cluster": { "protocol": "sim", "sim": { "nodes": nodes, "factors": { "blob_get": 300 } } },
+            "load": { "clients": 12, "warmup_s": 0, "duration_s": 20, "think_ms": 50 },
+            "mix": { "get": 3, "blob_get": 1, "set": 1 },
+            "read_from": "home",
+        });
+        simulate(&plan, &seed.to_string())
+    });
+    let document = compare(&runs.each_ref(), BuiltTabs::All);
+    let mut tiles = document.board.iter().flat_map(|column| &column.tiles);
+    let reads = tiles.find(|tile| tile.name == "Reads").unwrap();
+    assert!(reads.value.contains(" to ") && reads.change.is_none(), "{reads:?}");
 }

@@ -53,12 +53,33 @@ impl Figures<'_> {
             return clients.peaks_us(requests).map(Vec::from).unwrap_or_default();
         }
         // A change of the median of all clients belongs beside that median.
-        let whole = self.resolve(metric);
-        let mut of_groups = self.table.by_clients.iter().flat_map(|table| &table.metrics);
-        if self.table.cells[row].len() > 1 && !of_groups.any(|part| part.is_part_of(&whole)) {
+        let has_changed =
+            |group| self.judged(row, group, metric).is_some_and(|it| it.verdict.is_change());
+        if self.is_compared_only_as_a_whole(row, metric)
+            && (0..self.table.cells[row].len()).any(has_changed)
+        {
             return Vec::new();
         }
         clients.medians_us(requests)
+    }
+
+    /// Whether neither groups of clients nor peaks stand for this median in its verdicts.
+    fn is_compared_only_as_a_whole(&self, row: usize, metric: &Metric) -> bool {
+        let whole = self.resolve(metric);
+        let of_groups = self.table.by_clients.iter().flat_map(|table| &table.cells[row]);
+        let mut parts = of_groups.flat_map(|cell| &cell.judgement.metrics);
+        let mut cells = self.table.cells[row].iter();
+        whole.is_median_of_all_clients()
+            && !parts.any(|part| part.estimate.metric.is_part_of(&whole))
+            && cells.all(|cell| cell.clients.peaks_us(metric.scope.requests()).is_none())
+    }
+
+    /// `None` if it is the change of other figures than those of [`Figures::text`].
+    fn shown_change(&self, row: usize, group: usize, metric: &Metric) -> Option<&JudgedMetric> {
+        let is_split = |side| self.group_medians(row, side, metric).len() > 1;
+        let is_of_other_figures =
+            [0, group].into_iter().any(is_split) && self.is_compared_only_as_a_whole(row, metric);
+        self.judged(row, group, metric).filter(|_| !is_of_other_figures)
     }
 
     /// `None` unless the groups of clients have changed differently.
@@ -114,7 +135,7 @@ impl Figures<'_> {
         metric: &Metric,
     ) -> Option<(ColorTone, String)> {
         self.describe_clients(row, group, metric).or_else(|| {
-            Some(ChangeDescription::new(self.judged(row, group, metric)?).tone_and_text())
+            Some(ChangeDescription::new(self.shown_change(row, group, metric)?).tone_and_text())
         })
     }
 
@@ -223,7 +244,7 @@ impl Figures<'_> {
         if let Some((tone, text)) = self.describe_clients(row, group, metric) {
             return [TableCell::with_tone(text, tone), TableCell::default()];
         }
-        ChangeDescription::cells(self.judged(row, group, metric))
+        ChangeDescription::cells(self.shown_change(row, group, metric))
     }
 
     /// Like [`Figures::change_cells`], for output that has neither grey nor tooltips.
