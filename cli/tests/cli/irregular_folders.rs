@@ -268,7 +268,7 @@ fn the_slow_tail_of_one_endpoint_is_named_although_the_whole_run_hides_it() {
         write(&folder, name, &text);
     }
     let text = compare(&folder, "");
-    assert!(text.contains("“page7” p95 4.5× slower"), "{text}");
+    assert!(text.contains("“page7” p99 4.5× slower"), "{text}");
 }
 
 #[test]

@@ -253,7 +253,7 @@ fn headlines_begin_with_what_makes_runs_unequal() {
                 &run(&[(0, 8, 200), (0, 8, 200), (0, 1, 503)]),
                 &run(&[(0, 4, 200), (0, 4, 200), (0, 800, 0)]),
             ],
-            "B: p95 >100× slower, but p50 2.0× faster",
+            "B: p99 >100× slower, but p50 2.0× faster",
         ),
         (&[&healthy, &faster], "Failed: the check “p95 < 1ms” (B: 4.00 ms)."),
         (

@@ -219,6 +219,7 @@ fn steps_table(trend: &RunTrend, has_links: bool) -> Block {
 
 #[cfg(test)]
 mod tests {
+    use fwit_analysis::judgement::sentence::Headline;
     use fwit_analysis::run::sample::sample_run_file;
     use fwit_analysis::run::summary::build_run_view;
     use fwit_analysis::run::view::RunFile;

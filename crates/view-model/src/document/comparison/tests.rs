@@ -260,7 +260,7 @@ fn fault_outage_and_new_leader_are_in_all_charts() {
         description,
     }];
     let document = compare(&[run(true, 100, 100, 20), faulty], &RunSelection::default());
-    assert_eq!(headline(&document), "“with fault” had a write outage of 5.60 s.");
+    assert_eq!(headline(&document), "Only “with fault” had a write outage of 5.60 s.");
     for text in &chart_texts(&document) {
         let marks = [
             "with fault: pause n1",
@@ -541,7 +541,7 @@ fn a_run_that_mostly_failed_keeps_its_lower_bounds_and_the_order_of_its_errors()
 fn timeouts_show_a_slowdown_unless_most_requests_have_other_errors() {
     let rows = rows_with_failures([86, 4, 0], [1, 5, 44]);
     assert!(rows[0].starts_with("set|10.0|>1000|–|"), "{rows:?}");
-    assert!(rows[1].contains("|≈10.0|>1000|>100×|"), "{rows:?}");
+    assert!(rows[1].contains("|≈10.0|>1000|>100× slower|"), "{rows:?}");
     // The headline would add a row for all writes.
     assert_eq!(rows.len(), 2, "{rows:?}");
 }
