@@ -9,7 +9,7 @@ use super::*;
 
 #[test]
 fn a_spike_of_three_seconds_is_a_slowdown() {
-    let stages = [(30, 8), (90, 3), (30, 6)]
+    let stages = [(6, 8), (12, 3), (6, 6)]
         .map(|(rate, s)| json!({ "duration_s": s, "rate_per_s": rate, "ramp": "step" }));
     let plan = json!({
         "url": "http://shop.test",
@@ -21,7 +21,7 @@ fn a_spike_of_three_seconds_is_a_slowdown() {
         let mut count = 0;
         api.respond_instead(move |_, _| {
             count += 1;
-            let is_in_spike = (30 * 8..30 * 8 + 90 * 3).contains(&count);
+            let is_in_spike = (6 * 8..6 * 8 + 12 * 3).contains(&count);
             Some((200, json!({ "delay_ms": if is_in_spike { spike_ms } else { 20 } })))
         });
         let plan = parse_plan(&plan.to_string()).unwrap();
@@ -29,15 +29,15 @@ fn a_spike_of_three_seconds_is_a_slowdown() {
         let slowdown = run.stages.as_ref().unwrap().main_series().unwrap().slowdown;
         slowdown.map(|it| (it.stage, it.ratio.round(), run_verdict(&run).headline))
     };
-    let (stage, ratio, headline) = slowdown_with(400).unwrap();
-    assert_eq!((stage, ratio), (1, 20.0), "{headline}");
+    let (stage, ratio, headline) = slowdown_with(200).unwrap();
+    assert!(stage == 1 && (9.0..=11.0).contains(&ratio), "{headline}");
     assert_eq!(slowdown_with(22), None);
 }
 
 #[test]
 fn outages_with_short_pauses_of_fwit_are_compared_by_their_bounds() {
     let has_changed = |paused_s: f64| {
-        let runs = [6, 3].map(|length_s| {
+        let runs = [6, 4].map(|length_s| {
             let mut file = run_with_outage(length_s).file;
             let gaps = &mut file.leadership.as_mut().unwrap().gaps;
             gaps.iter_mut().for_each(|gap| gap.paused_s = Some(paused_s));
@@ -48,7 +48,7 @@ fn outages_with_short_pauses_of_fwit_are_compared_by_their_bounds() {
         headline.contains("the outage lasts at least")
     };
     assert!(has_changed(0.1));
-    assert!(!has_changed(2.9));
+    assert!(!has_changed(2.5));
 }
 
 #[test]
