@@ -15,4 +15,5 @@ mod recount;
 mod report;
 mod round_trip;
 mod subjects;
+mod wording;
 use fwit_test_support::simulated;

@@ -1,0 +1,71 @@
+//! Each `wording/NAME.in` lists the requests of some runs, and `NAME.out` has the sentences on each
+//! run and on their comparison. `UPDATE_GOLDEN=1` writes those.
+//!
+//! A line `run NAME` begins a run. A line such as `970 GET /a 200 20ms` adds requests with that
+//! status and latency, spread evenly over 20 s. The status 0 is a timeout.
+
+use std::fmt::Write;
+use std::fs;
+use std::path::Path;
+
+use fwit_analysis::run::summary::build_run_view;
+use fwit_analysis::run::view::RunView;
+use fwit_view_model::document::run::first_screen_document;
+use fwit_view_model::document::{BuiltTabs, Headline, RunFilters};
+
+use crate::recount::formats::record;
+use crate::recount::reference::{Log, OPERATIONS, Request};
+use crate::subjects::compare;
+
+const LENGTH_MS: u64 = 20_000;
+
+fn parse_requests(line: &str) -> impl Iterator<Item = Request> + use<> {
+    let [count, method, path, status, latency] = Vec::from_iter(line.split(' '))[..] else {
+        panic!("“{line}” is not a line of requests");
+    };
+    let op = OPERATIONS.iter().position(|op| *op == format!("{method} {path}")).unwrap();
+    let (count, status): (u64, _) = (count.parse().unwrap(), status.parse().unwrap());
+    let latency_ms = latency.strip_suffix("ms").unwrap().parse().unwrap();
+    (0..count).map(move |index| {
+        let start_ms = index * LENGTH_MS / count;
+        Request { op, first_node: 0, last_node: 0, start_ms, latency_ms, status }
+    })
+}
+
+fn parse_run(text: &str) -> RunView {
+    let mut lines = text.lines().filter(|line| !line.is_empty());
+    let name = lines.next().unwrap();
+    let requests = lines.flat_map(parse_requests).collect();
+    let mut file = record(&Log { window_ms: Some((0, LENGTH_MS)), requests });
+    (file.id, file.name) = (name.into(), name.into());
+    build_run_view(&file)
+}
+
+fn sentences_on(input: &str) -> String {
+    let runs = Vec::from_iter(input.split("run ").skip(1).map(parse_run));
+    let mut text = String::new();
+    let mut add = |title: &str, Headline { text: first, reason }| {
+        writeln!(text, "# {title}\n{}", format!("{first}\n{reason}").trim_end()).unwrap();
+    };
+    for run in &runs {
+        add(&run.file.name, first_screen_document(run, RunFilters::default()).headline);
+    }
+    add("comparison", compare(&Vec::from_iter(&runs), BuiltTabs::All).headline);
+    text
+}
+
+#[test]
+fn findings_have_the_sentences_of_their_files() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/wording");
+    let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    let inputs = Vec::from_iter(paths.filter(|path| path.extension().unwrap() == "in"));
+    assert!(!inputs.is_empty());
+    for input in inputs {
+        let (found, output) =
+            (sentences_on(&fs::read_to_string(&input).unwrap()), input.with_extension("out"));
+        if std::env::var_os("UPDATE_GOLDEN").is_some() {
+            fs::write(&output, &found).unwrap();
+        }
+        assert_eq!(found, fs::read_to_string(&output).unwrap(), "{}", input.display());
+    }
+}
