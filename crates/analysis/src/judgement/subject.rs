@@ -2,10 +2,12 @@
 
 use std::cmp::Ordering;
 
+use fwit_stats::bounds::Bounds;
+
 use super::metric::Metric;
 use super::statistic::{FaultFigure, LARGE_FACTOR, Scope, Statistic};
 use crate::run::flows::has_only_flows;
-use crate::run::view::{Measure, RunView, TimelineEventKind};
+use crate::run::view::{Measure, Percentile, RunView, TimelineEventKind};
 
 /// Of several, the first applies.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,8 +81,12 @@ fn common_flow(runs: &[&RunView]) -> Option<String> {
 
 /// The smallest ratio of the slowest run to the fastest that their bounds allow. 1 unless it is large.
 fn change_of_median(runs: &[&RunView], flow: &str) -> f64 {
-    let median = Metric::new(Statistic::Percentile(0.5), Scope::Operation(flow.into()));
-    let bounds = runs.iter().filter_map(|run| median.value_in(run, Measure::Cluster)?.bounds);
+    let scope = Scope::Operation(flow.into());
+    let bounds = runs.iter().filter_map(|run| {
+        let us = run.row(Some(flow))?.cluster.percentile_us_if_enough_samples(Percentile::P50)?;
+        let rough = run.rough_percentiles.bounds_us(&scope, Measure::Cluster, Percentile::P50);
+        Some(rough.unwrap_or(Bounds::exact(us as f64)))
+    });
     let slowest = bounds.clone().map(|it| it.low).fold(0.0, f64::max);
     let ratio = slowest / bounds.map(|it| it.high).fold(f64::INFINITY, f64::min);
     if ratio >= LARGE_FACTOR { ratio } else { 1.0 }

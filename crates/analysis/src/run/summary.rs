@@ -43,6 +43,7 @@ pub fn build_run_view(file: &RunFile) -> RunView {
         histograms: build_log_histograms(&measured, used),
         distributions_by_kind: build_kind_distributions(&measured, &view),
         heat: heat_map::build_heat_map(file, &times),
+        rough_percentiles: find_rough_percentiles(file, &measured, &view),
         ..view
     };
     add_percentile_curves(file, &measured, &mut view);
@@ -69,6 +70,7 @@ pub(super) fn build_compared_view(file: &RunFile) -> RunView {
     let measured = Measurements::from_run(file);
     let (mut view, _) = build_overview(file, &measured, &Measure::ALL);
     view.histograms = build_log_histograms(&measured, &[]);
+    view.rough_percentiles = find_rough_percentiles(file, &measured, &view);
     view.distributions_by_kind = build_kind_distributions(&measured, &view);
     [view.cluster_curves, view.response_curves] = [Measure::Cluster, Measure::Response]
         .map(|measure| percentile_curves(file, &measured, measure, &[], &[]));
@@ -136,7 +138,6 @@ fn build_overview(
         warnings: list_count_warnings(file),
         ..RunView::new(file_for_view(file))
     };
-    view.rough_percentiles = find_rough_percentiles(file, measured, &view);
     view.client_groups = ClientGroups::from_run(file, view.is_steady());
     view.latency_groups = super::latency_groups::latency_groups_of_run(file, &view.client_groups);
     (view, times)
