@@ -5,8 +5,7 @@ use fwit_engine::diagnostics::trial::{TrialReport, TrialRequestResult, send_tria
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
-use fwit_view_model::number_format::format_count_with_noun;
-use fwit_view_model::run::messages::{SendScope, describe_trial};
+use fwit_view_model::run::messages::{SendScope, describe_trial, describe_withheld_in_trial};
 
 use crate::exit::ExitOutcome;
 use crate::interrupt::InterruptFlag;
@@ -59,9 +58,8 @@ pub fn run_trial(mut plan: Plan, config: &NativeClientConfig) -> Result<ExitOutc
             &describe_trial(steps.len() - withheld, failed, not_found),
         );
     }
-    if withheld > 0 {
-        let requests = format_count_with_noun(withheld as u64, "request");
-        sheet.add_paragraph(TerminalTone::Warn, &format!("Not checked: fwit withheld {requests}."));
+    if let Some(sentence) = describe_withheld_in_trial(withheld) {
+        sheet.add_paragraph(TerminalTone::Warn, &sentence);
     }
     for problem in &problems {
         sheet.add_list_item("✗", TerminalTone::Bad, problem);

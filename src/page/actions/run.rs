@@ -15,7 +15,7 @@ use fwit_plan::secret::{invalid_api_key_message, with_secrets};
 use fwit_view_model::comparison::compared_runs::ComparedRuns;
 use fwit_view_model::library::run_file_name;
 use fwit_view_model::page::route::Route;
-use fwit_view_model::run::messages::{existing_records_warning, trust_origins_prompt};
+use fwit_view_model::run::messages::{SendScope, existing_records_warning, trust_origins_prompt};
 use fwit_worker_protocol::native::QueuedRun;
 use fwit_worker_protocol::{OpenedRun, RunFailure, SerializedRunCheckpoint};
 use leptos::prelude::*;
@@ -69,7 +69,7 @@ impl PageActions {
         }
         let guard = StartGuard {
             allows_other_tabs: allows_other_tabs || plan.cluster.sim.is_some(),
-            warning: existing_records_warning(&[&plan]),
+            warning: existing_records_warning(&[&plan], SendScope::Load),
             on_end,
         };
         self.start_or_ask(guard, move |on_end| {
@@ -199,7 +199,7 @@ impl PageActions {
         let is_simulated = experiment.plans().iter().any(|plan| plan.cluster.sim.is_some());
         let guard = StartGuard {
             allows_other_tabs: allows_other_tabs || is_simulated,
-            warning: existing_records_warning(&experiment.plans()),
+            warning: existing_records_warning(&experiment.plans(), SendScope::Load),
             on_end,
         };
         self.start_or_ask(guard, move |on_end| {
@@ -368,7 +368,9 @@ impl PageActions {
         }
         let guard = StartGuard {
             allows_other_tabs: planned.iter().all(|run| run.plan.cluster.sim.is_some()),
-            warning: planned.first().and_then(|run| existing_records_warning(&[&run.plan])),
+            warning: planned
+                .first()
+                .and_then(|run| existing_records_warning(&[&run.plan], SendScope::Load)),
             on_end: None,
         };
         let sweep = RunningSweep { test_id, ..RunningSweep::new(planned, api_key) };

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use fwit_engine::diagnostics::trial::{TrialReport, TrialRequestResult};
 use fwit_plan::plan::PlanDraft;
 use fwit_quantities::units::{Micros, capitalize};
-use fwit_view_model::run::messages::{describe_trial, existing_records_warning};
+use fwit_view_model::run::messages::{
+    SendScope, describe_trial, describe_withheld_in_trial, existing_records_warning,
+};
 use leptos::prelude::*;
 
 use crate::browser::focus;
@@ -18,7 +20,7 @@ pub(super) const NOT_FOUND: u16 = 404;
 /// Starts a trial, and moves the focus to its report.
 pub(super) fn start_trial(form: PlanFormState, engine: EngineClient, notices: NoticeQueue) {
     let Some(plan) = super::plan_or_show_problems(form) else { return };
-    let warning = existing_records_warning(&[&plan]);
+    let warning = existing_records_warning(&[&plan], SendScope::Trial);
     let start = move |()| {
         engine.tried_draft.set(form.draft.get_untracked());
         engine.run_protocol_trial(&plan, form.entered_api_key());
@@ -76,7 +78,8 @@ fn render_report(
     TrialReport { steps, problems, notes }: TrialReport,
     in_rows: &[Option<usize>],
 ) -> AnyView {
-    let failed = steps.iter().filter(|step| step.is_error).count();
+    let withheld = steps.iter().filter(|step| step.is_withheld).count();
+    let failed = steps.iter().filter(|step| step.is_error && !step.is_withheld).count();
     let not_found = steps.iter().filter(|step| step.status == NOT_FOUND).count();
     let advice = match failed {
         0 if not_found > 0 && !in_rows.is_empty() => {
@@ -86,8 +89,9 @@ fn render_report(
         _ => " Open them to see why.",
     };
     let summary = (failed > 0 || problems.is_empty())
-        .then(|| paragraph("", describe_trial(steps.len(), failed, not_found) + advice));
+        .then(|| paragraph("", describe_trial(steps.len() - withheld, failed, not_found) + advice));
     let mut parts = Vec::from_iter(summary);
+    parts.extend(describe_withheld_in_trial(withheld).map(|text| paragraph("", text)));
     parts.extend(problems.into_iter().map(|text| paragraph("wrong", text)));
     let creates = BTreeSet::from_iter(steps.iter().filter_map(|step| step.unproven_create.clone()));
     let keep_focus = || focus::focus_when_rendered("trial");
@@ -104,6 +108,7 @@ fn render_report(
 pub(super) fn render_trial_step(step: &TrialRequestResult, title: String) -> AnyView {
     let step = step.clone();
     let tone = match step.status {
+        _ if step.is_withheld => BadgeTone::Warn,
         _ if step.is_error => BadgeTone::Bad,
         NOT_FOUND => BadgeTone::Warn,
         _ => BadgeTone::Good,

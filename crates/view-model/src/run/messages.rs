@@ -160,12 +160,12 @@ fn list_requests<'a>(requests: impl Iterator<Item = &'a RequestSpec>) -> Option<
 
 /// What the page asks about before it sends these plans. `None` if the guard covers all their
 /// updates and deletes, and no step was allowed despite a reason.
-pub fn existing_records_warning(plans: &[&Plan]) -> Option<String> {
+pub fn existing_records_warning(plans: &[&Plan], scope: SendScope) -> Option<String> {
     let unguarded = plans.iter().find(|plan| plan.has_unguarded_change()).map(|plan| {
         let first = "This test may update or delete records that it did not create.".to_owned();
         [first]
             .into_iter()
-            .chain(describe_writes(plans, SendScope::Load))
+            .chain(describe_writes(plans, scope))
             .chain(describe_unmeasured_requests(plan))
     });
     join_sentences(unguarded.into_iter().flatten().chain(describe_allowed_steps(plans)))
@@ -356,6 +356,12 @@ pub fn describe_trial(count: usize, failed: usize, not_found: usize) -> String {
         _ if count == 1 => "The request failed.".into(),
         _ => format!("{failed} of {count} requests failed."),
     }
+}
+
+/// `None` if a trial has withheld no request.
+pub fn describe_withheld_in_trial(count: usize) -> Option<String> {
+    let requests = format_count_with_noun(count as u64, "request");
+    (count > 0).then(|| format!("Not checked: fwit withheld {requests}."))
 }
 
 /// What may have distorted the timing, with its size. `None` if the load generator was only delayed,

@@ -157,6 +157,7 @@ fn one_click_allows_the_step_that_a_trial_or_an_exact_count_withholds() {
 
     click_button(&browser, "Send one of each");
     wait(&browser, "document.querySelector('#trial .unproven-create')");
+    wait_for_text(&browser, "Not checked: fwit withheld 1 request.");
     assert_eq!(deletes(), 0);
     click_button(&browser, ALLOW);
     wait_for_text(&browser, "The requests have changed since this trial.");
