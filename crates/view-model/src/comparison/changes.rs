@@ -35,8 +35,9 @@ fn values_by_side<'v>(sides: &Sides<ChangedSide>, values: &'v [String]) -> Optio
     (before != after).then_some(Sides::new(before, after))
 }
 
-/// `Changed: commit 4143d3a → 9c01e2f, clients 20 → 5.` What the names say is left out.
-pub(crate) fn describe_changes(sides: &Sides<ChangedSide>) -> Option<String> {
+/// `Changed: commit 4143d3a → 9c01e2f, clients 20 → 5.` What the names say is left out. If the
+/// comparison `has_further` sides, the two are named.
+pub(crate) fn describe_changes(sides: &Sides<ChangedSide>, has_further: bool) -> Option<String> {
     let runs = Vec::from_iter(sides.iter().flat_map(|side| side.runs.iter().copied()));
     let mut changes = changed_tags(sides, &runs);
     let among_repeats =
@@ -48,14 +49,16 @@ pub(crate) fn describe_changes(sides: &Sides<ChangedSide>) -> Option<String> {
     let is_load_unknown = !settings.is_empty() && runs.iter().any(|run| has_unknown_load(run));
     changes.extend(settings.into_iter().filter(|_| !is_load_unknown));
     let unknown = is_load_unknown.then(|| "The load is unknown, and may differ.".to_owned());
-    join_sentences(list_changes(changes).into_iter().chain(unknown))
+    let Sides { baseline, candidate } = sides.as_ref().map(|side| side.name);
+    let pair = has_further.then(|| format!(" from {baseline} to {candidate}")).unwrap_or_default();
+    join_sentences(list_changes(changes, &pair).into_iter().chain(unknown))
 }
 
 fn has_unknown_load(RunView { file, .. }: &RunView) -> bool {
     file.concurrency.clients == 0 && file.concurrency.offered_per_s.is_none()
 }
 
-fn list_changes(mut changes: Vec<String>) -> Option<String> {
+fn list_changes(mut changes: Vec<String>, pair: &str) -> Option<String> {
     if changes.is_empty() {
         return None;
     }
@@ -63,7 +66,7 @@ fn list_changes(mut changes: Vec<String>) -> Option<String> {
     let more = changes.len().saturating_sub(MAX_NAMED_CHANGES);
     changes.truncate(MAX_NAMED_CHANGES);
     let rest = if more > 0 { format!(", and {more} more (see Details)") } else { String::new() };
-    Some(format!("Changed: {}{rest}.", changes.join(", ")))
+    Some(format!("Changed{pair}: {}{rest}.", changes.join(", ")))
 }
 
 /// Whether each side's text is a part of its name.
@@ -311,7 +314,17 @@ mod tests {
 
     fn changes(names: Sides<&str>, before: &[RunView], after: &[RunView]) -> Option<String> {
         let side = |name, runs| ChangedSide { name, runs: Vec::from_iter(runs) };
-        describe_changes(&Sides::new(side(names.baseline, before), side(names.candidate, after)))
+        let sides = Sides::new(side(names.baseline, before), side(names.candidate, after));
+        describe_changes(&sides, false)
+    }
+
+    #[test]
+    fn among_further_sides_the_two_are_named() {
+        let runs =
+            [("oak", "pool=20"), ("pine", "pool=5")].map(|(it, tags)| (it, run(tags, 500.0)));
+        let [a, b] = runs.each_ref().map(|(name, run)| ChangedSide { name, runs: vec![run] });
+        let line = describe_changes(&Sides::new(a, b), true);
+        assert_eq!(line.unwrap(), "Changed from oak to pine: pool 20 → 5.");
     }
 
     #[test]

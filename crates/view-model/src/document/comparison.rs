@@ -423,7 +423,7 @@ fn displayed_headline(compared: &Compared) -> Headline {
             && compared.subject != Subject::ClientGroups
             && !answer.is_of_check;
         let reason = is_first.then(|| std::mem::take(&mut headline.reason));
-        headline.add_reason(describe_changes(&sides));
+        headline.add_reason(describe_changes(&sides, grouping.names.len() > 2));
         headline.add_reason(reason.filter(|reason| !reason.is_empty()));
     }
     headline
