@@ -284,7 +284,7 @@ fn list_document(input: ComparisonInput, grouping: &Grouping) -> Document {
     };
     let summary = |_| {
         let table = brief::list_table(grouping, input.runs, input.measure).into_block();
-        vec![new_section(SectionLayout::Main, "summary", "Summary", vec![table]).in_text_if(true)]
+        vec![new_section(SectionLayout::Main, "summary", "Summary", vec![table])]
     };
     document.with_selection(input.selection, input.whole_runs).with_tabs(
         vec![ResultTab::Summary],

@@ -116,15 +116,12 @@ fn build_document(
         ResultTab::Statistics => statistics_sections(view, &compared),
         ResultTab::Nodes => node_sections(view),
         ResultTab::Details => detail_sections(view),
-        _ => vec![
-            new_section(
-                SectionLayout::Main,
-                "summary",
-                "Summary",
-                summary_blocks(view, &compared, shown),
-            )
-            .in_text_if(true),
-        ],
+        _ => vec![new_section(
+            SectionLayout::Main,
+            "summary",
+            "Summary",
+            summary_blocks(view, &compared, shown),
+        )],
     })
 }
 
@@ -172,8 +169,7 @@ fn statistics_sections(view: &ExperimentView, compared: &[ComparedVariant]) -> V
     };
     vec![
         new_section(Titled, "tests", "Tests", per_comparison(primary_test_blocks))
-            .with_method(statistical_methods::RANDOMIZATION)
-            .in_text_if(true),
+            .with_method(statistical_methods::RANDOMIZATION),
         new_section(Folded, "distribution", "Distribution", vec![percentile_charts_block(view)]),
         new_section(
             Folded,

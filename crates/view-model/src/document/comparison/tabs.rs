@@ -121,7 +121,7 @@ fn summary_sections(compared: &Compared, series: Option<&RunTrend>) -> Vec<Secti
     blocks.extend(runs_apart_blocks(compared.grouping(), compared.input.measure));
     let mut sections =
         Vec::from_iter(leads_with_cluster(compared).then(|| cluster_section(compared)));
-    sections.push(new_section(Main, "summary", "Summary", blocks).in_text_if(true));
+    sections.push(new_section(Main, "summary", "Summary", blocks));
 
     if compared.is_side_by_side() && !has_timeline {
         let StyledRuns { selected, styles, .. } = compared.runs_of_first_row();
@@ -334,8 +334,7 @@ fn single_run_sections(compared: &Compared) -> Vec<Section> {
     }
     vec![
         new_section(Folded, "says", "Confidence intervals", interval_blocks(input, &metrics))
-            .with_method(statistical_methods::SECTIONS)
-            .in_text_if(true),
+            .with_method(statistical_methods::SECTIONS),
         new_section(Folded, "numbers", "All metrics", vec![of_all])
             .with_method(statistical_methods::PERCENTILES),
         new_section(Folded, "operations", "All metrics by operation", vec![of_each]),
