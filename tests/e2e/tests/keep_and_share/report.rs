@@ -120,10 +120,15 @@ fn first_screen_matches_in_page_html_markdown_and_terminal() {
             .unwrap();
         let parse =
             "const document = new DOMParser().parseFromString(await saved[0].text(), 'text/html');";
-        assert_eq!(
-            browser.eval(&format!("{parse} {FIRST_SCREEN_SCRIPT}"), &[]).unwrap(),
-            first_screen
-        );
+        let mut of_report = browser.eval(&format!("{parse} {FIRST_SCREEN_SCRIPT}"), &[]).unwrap();
+        // The page has the first sentence of the reason there, and the others under “Further findings”.
+        let [reason, of_page] = [&of_report, &first_screen].map(|it| it[1].as_str().unwrap());
+        if let Some(further) = reason.strip_prefix(&format!("{of_page} ")) {
+            let text = browser.eval("return document.body.textContent;", &[]).unwrap();
+            assert!(text.as_str().unwrap().contains(further), "{further}");
+            of_report[1] = first_screen[1].clone();
+        }
+        assert_eq!(of_report, first_screen);
         let markdown = browser.eval("return saved[1].text();", &[]).unwrap();
         let mut show = std::process::Command::new(std::env::var_os("FWIT_BIN").unwrap());
         let terminal =
