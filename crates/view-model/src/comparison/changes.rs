@@ -50,7 +50,7 @@ pub(crate) fn describe_changes(sides: &Sides<ChangedSide>, has_further: bool) ->
     changes.extend(settings.into_iter().filter(|_| !is_load_unknown));
     let unknown = is_load_unknown.then(|| "The load is unknown, and may differ.".to_owned());
     let Sides { baseline, candidate } = sides.as_ref().map(|side| side.name);
-    let pair = has_further.then(|| format!(" from {baseline} to {candidate}")).unwrap_or_default();
+    let pair = if has_further { format!(" from {baseline} to {candidate}") } else { String::new() };
     join_sentences(list_changes(changes, &pair).into_iter().chain(unknown))
 }
 
