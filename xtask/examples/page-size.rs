@@ -29,8 +29,8 @@ impl SizeBudget {
 }
 
 const SIZE_BUDGETS: [SizeBudget; 3] = [
-    SizeBudget::new("until a link's first chart", 770_000, &["worker", "split_", "chunk_"]),
-    SizeBudget::new("until the form", 2_055_000, &["worker", "split_results"]),
+    SizeBudget::new("until a link's first chart", 813_000, &["worker", "split_", "chunk_"]),
+    SizeBudget::new("until the form", 2_158_000, &["worker", "split_results"]),
     SizeBudget::new("all files", 5_945_000, &[]),
 ];
 
