@@ -11,7 +11,6 @@ use anyhow::{Context as _, Result, anyhow};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::run::client_groups::{ClientGroups, Requests, Spread};
-use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::intervals::MIN_SECONDS_FOR_INTERVAL;
 use fwit_analysis::run::intervals::regression::{self, BaselineRule, RunWithView};
 use fwit_analysis::run::settings::RunSettings;
@@ -19,6 +18,7 @@ use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome::{Conflict, NotFound};
+use fwit_quantities::statistic::Statistic;
 use fwit_quantities::units::Micros;
 use fwit_run_file::flows::FlowResult;
 use fwit_view_model::run::messages;
@@ -282,21 +282,21 @@ fn flow_json(flow: &FlowResult, row: &StatsRow, step_rows: &[StatsRow]) -> Value
 /// A latency is null if there are too few samples, or if it is only a lower bound.
 fn figures_json(row: &StatsRow) -> Value {
     use Percentile::{P50, P90, P95, P99, P999};
-    let value = |column: StatColumn| column.comparison_value(row, Measure::Cluster);
+    let value = |column: Statistic| row.value(column, Measure::Cluster);
     let ms =
         |column, is_bound: bool| value(column).filter(|_| !is_bound).map(|us| us.round() / 1e3);
     let censored = row.cluster.censored.unwrap_or_default();
-    let at = |percentile| ms(StatColumn::Percentile(percentile), censored.beyond[percentile]);
+    let at = |percentile: Percentile| ms(percentile.statistic(), censored.beyond[percentile]);
     json!({
-        "requests_per_s": value(StatColumn::Rate),
+        "requests_per_s": value(Statistic::Throughput),
         // It stays a number if it is only a lower bound. `errors_known` says so.
         "error_share": (row.issued > 0).then(|| row.error_share()),
         // A run counts them only for all operations together.
         "status_codes": null,
         "latency_ms": {
-            "mean": ms(StatColumn::Mean, false),
+            "mean": ms(Statistic::Mean, false),
             "p50": at(P50), "p90": at(P90), "p95": at(P95), "p99": at(P99), "p99_9": at(P999),
-            "max": ms(StatColumn::Max, censored.max_beyond),
+            "max": ms(Statistic::Max, censored.max_beyond),
         },
     })
 }

@@ -6,14 +6,14 @@ use std::io::Cursor;
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_analysis::experiment::format::{BenchmarkMetric, BenchmarkMetricKind};
 use fwit_analysis::judgement::failures;
-use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::merge::PartJoiner;
-use fwit_analysis::run::view::{Measure, Percentile, RunView};
+use fwit_analysis::run::view::{Measure, RunView};
 use fwit_import::ImportOverrides;
 use fwit_import::benchmark::{
     ClassifiedOutput, MEDIAN_QUANTILE, MetricLineParser, MetricValue, ParsedLines, ToolNumbers,
     classify_output, strip_terminal_codes,
 };
+use fwit_quantities::statistic::Statistic;
 use fwit_view_model::number_format::format_percent;
 use regex_lite::Regex;
 
@@ -321,19 +321,16 @@ fn import_last_run(bytes: &[u8]) -> Option<Box<LoadedRun>> {
 
 /// Throughput, the median or else the mean, and the highest of p99 and p95 that a tool reports.
 fn metrics_from_run(run: &RunView) -> ToolNumbers {
-    let value = |column: StatColumn| {
-        column.comparison_value(&run.total, Measure::Cluster).filter(|v| *v > 0.0)
-    };
-    let latency = |column: StatColumn, quantile| {
-        Some(MetricValue::latency(column.comparison_name(), value(column)?, quantile))
+    let value = |column: Statistic| run.total.value(column, Measure::Cluster).filter(|v| *v > 0.0);
+    let latency = |column: Statistic, quantile| {
+        Some(MetricValue::latency(column.name(), value(column)?, quantile))
     };
 
-    let rate = value(StatColumn::Rate)
-        .map(|rate| MetricValue::rate(StatColumn::Rate.comparison_name(), rate));
-    let typical = latency(StatColumn::Percentile(Percentile::P50), MEDIAN_QUANTILE)
-        .or_else(|| latency(StatColumn::Mean, MEDIAN_QUANTILE));
-    let tail = latency(StatColumn::Percentile(Percentile::P99), 0.99)
-        .or_else(|| latency(StatColumn::Percentile(Percentile::P95), 0.95));
+    let rate = value(Statistic::Throughput)
+        .map(|rate| MetricValue::rate(Statistic::Throughput.name(), rate));
+    let typical = latency(Statistic::P50, MEDIAN_QUANTILE)
+        .or_else(|| latency(Statistic::Mean, MEDIAN_QUANTILE));
+    let tail = latency(Statistic::P99, 0.99).or_else(|| latency(Statistic::P95, 0.95));
     ToolNumbers {
         values: [rate, typical, tail].into_iter().flatten().collect(),
         tool: run.file.source.as_ref().map_or_else(|| "fwit".into(), |s| s.tool.clone()),

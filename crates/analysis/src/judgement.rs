@@ -43,6 +43,6 @@ pub use self::metric::{DisplayUnit, Metric};
 pub use self::metric_choice::ChosenMetric;
 pub use self::profile::RunProfile;
 pub use self::statistic::{
-    BetterDirection, FaultFigure, ResponseClass, Scope, Statistic, ValueLimit,
+    BetterDirection, FaultFigure, ResponseClass, Scope, Statistic, ValueLimit, ValueUnit,
 };
 pub use self::subject::Subject;

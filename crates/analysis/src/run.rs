@@ -4,7 +4,6 @@
 
 pub mod api;
 pub mod client_groups;
-pub mod columns;
 pub mod compare;
 mod error_count;
 pub mod event_impact;
@@ -28,6 +27,7 @@ pub mod recovery;
 pub mod remote_progress;
 pub mod rough_percentiles;
 mod row_figures;
+mod row_values;
 pub mod run_counts;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;

@@ -2,7 +2,7 @@
 //! dimensions.
 
 use fwit_analysis::judgement::Outcome;
-use fwit_analysis::run::columns::ValueUnit;
+use fwit_quantities::statistic::ValueUnit;
 use fwit_view_model::document::Document;
 use fwit_view_model::document::figure_list::{Figure, FigureList};
 

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 
 use fwit_analysis::judgement::failures::MOSTLY_FAILED_SHARE;
 use fwit_plan::json;
-use fwit_plan::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
+use fwit_plan::plan::threshold::ComparisonOperator;
 use fwit_plan::plan::{
     ArrivalDistribution, CountUnit, LoadConfig, LoadModel, Plan, StageRamp, Threshold,
     serialization,
@@ -23,6 +23,7 @@ use fwit_plan::plan::{
 use fwit_plan::protocol::file::{ProtocolFile, RequestSpec};
 use fwit_plan::protocol::{OperationKind, ProtocolFeature};
 use fwit_quantities::sample::Measure;
+use fwit_quantities::statistic::Statistic;
 use fwit_quantities::units::Micros;
 use fwit_run_file::unsent_load::MAX_UNSENT_SHARE;
 use serde_json::{Value, json};
@@ -226,39 +227,36 @@ fn convert_threshold(
         ComparisonOperator::Equal => "==",
     };
     let limit = threshold.limit;
-    let (metric, extra_tags, aggregate, limit) = match threshold.metric {
-        ThresholdMetric::Latency(Measure::Wait, _) => {
-            return Err("requests of k6 wait in no queue");
-        }
-        ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => {
-            return Err("the script has no subscribers");
-        }
-        ThresholdMetric::Latency(Measure::FirstByte, _) => {
+    let latency = |aggregate: String| {
+        (format!("fwit_{}_with_timeouts", threshold.measure.name()), "", aggregate, limit / 1e3)
+    };
+    let (metric, extra_tags, aggregate, limit) = match threshold.statistic {
+        _ if threshold.measure == Measure::Wait => return Err("requests of k6 wait in no queue"),
+        _ if threshold.measure == Measure::FirstByte => {
             return Err("the script does not measure the time to the first byte");
         }
-        ThresholdMetric::Health => return Err("k6 does not check its own health"),
-        ThresholdMetric::Spread => return Err("k6 does not compare the medians of groups"),
-        ThresholdMetric::Outage => return Err("k6 does not measure outages"),
-        ThresholdMetric::Latency(measure, stat) => {
-            let aggregate = match stat {
-                LatencyStatistic::Percentile(p) => format!("p({})", (p * 1e5).round() / 1e3),
-                LatencyStatistic::Mean => "avg".into(),
-                LatencyStatistic::Max => "max".into(),
-            };
-            (format!("fwit_{}_with_timeouts", measure.name()), "", aggregate, limit / 1e3)
+        Statistic::LostEvents | Statistic::LostEventShare => {
+            return Err("the script has no subscribers");
         }
-        ThresholdMetric::Errors => ("fwit_errors".into(), "", "rate".into(), limit),
+        Statistic::Health => return Err("k6 does not check its own health"),
+        Statistic::Spread => return Err("k6 does not compare the medians of groups"),
+        Statistic::OUTAGE => return Err("k6 does not measure outages"),
+        Statistic::Percentile(p) => latency(format!("p({})", (p * 1e5).round() / 1e3)),
+        Statistic::Mean => latency("avg".into()),
+        Statistic::Max => latency("max".into()),
+        Statistic::ERRORS => ("fwit_errors".into(), "", "rate".into(), limit),
         // k6's own rate includes the warm-up.
-        ThresholdMetric::Rate => {
+        Statistic::Throughput => {
             let successes = limit * load.duration.as_secs();
             ("fwit_requests".into(), ",answered:true", "count".into(), successes)
         }
+        _ => return Err("k6 does not measure it"),
     };
     let op = operation_tag(threshold);
     let text = format!("{aggregate}{operator}{limit}");
     let condition = if threshold.abort {
         // A count is too low until the end, so it is only checked then.
-        let is_count = threshold.metric == ThresholdMetric::Rate;
+        let is_count = threshold.statistic == Statistic::Throughput;
         let after = if is_count { load.duration.as_secs() } else { ABORT_GRACE_S };
         let after = format_k6_duration(load.warmup.as_secs() + after.min(load.duration.as_secs()));
         json!({ "threshold": text, "abortOnFail": true, "delayAbortEval": after })
@@ -422,7 +420,7 @@ fn operations_with_error_threshold(plan: &Plan) -> Vec<&str> {
 }
 
 fn error_thresholds(plan: &Plan) -> impl Iterator<Item = &Threshold> {
-    plan.thresholds.iter().filter(|threshold| threshold.metric == ThresholdMetric::Errors)
+    plan.thresholds.iter().filter(|threshold| threshold.statistic == Statistic::ERRORS)
 }
 
 /// k6 passes a threshold on a metric without values.
@@ -455,15 +453,15 @@ fn default_checks(plan: &Plan) -> Vec<K6Threshold> {
 
 /// What must also hold for a latency threshold to be proven.
 fn evidence_thresholds(threshold: &Threshold, load: &LoadConfig) -> Vec<K6Threshold> {
-    let ThresholdMetric::Latency(_, statistic) = threshold.metric else { return Vec::new() };
     let op = operation_tag(threshold);
     // The latency of a timeout is only a lower bound, which can't prove that a limit is met.
-    let max_share = match statistic {
-        LatencyStatistic::Percentile(_) if threshold.limit < load.timeout.0 as f64 => {
+    let max_share = match threshold.statistic {
+        Statistic::Percentile(_) if threshold.limit < load.timeout.0 as f64 => {
             return vec![has_successes(&op)];
         }
-        LatencyStatistic::Percentile(quantile) => ((1.0 - quantile) * 1e5).round() / 1e5,
-        LatencyStatistic::Mean | LatencyStatistic::Max => 0.0,
+        Statistic::Percentile(quantile) => ((1.0 - quantile) * 1e5).round() / 1e5,
+        Statistic::Mean | Statistic::Max => 0.0,
+        _ => return Vec::new(),
     };
     let few_timeouts = K6Threshold {
         metric: format!("fwit_timeouts{{phase:measured{op}}}"),
@@ -478,8 +476,7 @@ fn unsent_load_threshold(plan: &Plan) -> Option<K6Threshold> {
     const STEPS: u32 = 1_000;
     let load = &plan.load;
     let limits_latency = |threshold: &Threshold| {
-        matches!(threshold.metric, ThresholdMetric::Latency(..))
-            && convert_threshold(threshold, load).is_ok()
+        threshold.statistic.is_latency() && convert_threshold(threshold, load).is_ok()
     };
     let has_faults = plan.chaos.iter().any(|step| step.action.is_checked_fault());
     if !matches!(load.model, LoadModel::Open { .. })

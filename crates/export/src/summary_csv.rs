@@ -1,11 +1,11 @@
 //! Exports a run's tables as CSV: one row per operation, node and measure, with counts, errors by
 //! kind and percentiles.
 
-use fwit_analysis::run::columns::percentile_name;
 use fwit_analysis::run::view::{
     LatencySummary, Percentile, PercentileVisibility, RunView, StatsRow, percentile_visibility,
 };
 use fwit_quantities::sample::{Measure, RequestOutcome};
+use fwit_quantities::statistic::percentile_name;
 use fwit_view_model::run::import_source::has_start_time;
 
 use crate::csv_writer::{Columns, escape_formula, failures_cell, format_csv_number};

@@ -3,11 +3,11 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use fwit_analysis::run::summary;
-use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{HealthVerdict, PercentileVisibility, RunView, ThresholdResult};
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_quantities::sample::Measure;
-use fwit_view_model::run::table_cells::{StatColumn, latency_table_cell};
+use fwit_quantities::statistic::Statistic;
+use fwit_view_model::run::table_cells::{TABLE_COLUMNS, latency_table_cell};
 
 use crate::simulated;
 
@@ -49,7 +49,7 @@ fn report_figures_match_page() {
     for measure in measures {
         for row in view.by_op.iter().chain([&view.total]) {
             let mut expected = vec![row.op.clone().unwrap_or_else(|| "all".into())];
-            for column in StatColumn::ALL {
+            for column in TABLE_COLUMNS {
                 let cell = latency_table_cell(column, row, measure);
                 let is_rough =
                     cell.visibility == PercentileVisibility::Greyed && !cell.text.starts_with('>');
@@ -68,8 +68,7 @@ fn report_figures_match_page() {
     }
     let found = table_rows(find_section(&html, "nodes-asked"));
     assert!(view.by_node.iter().all(|row| {
-        let p99 =
-            latency_table_cell(StatColumn::Percentile(Percentile::P99), row, Measure::Cluster).text;
+        let p99 = latency_table_cell(Statistic::P99, row, Measure::Cluster).text;
         found.iter().any(|r| {
             Some(&r[0]) == row.node.as_ref() && r.get(7).is_some_and(|cell| cell.ends_with(&p99))
         })

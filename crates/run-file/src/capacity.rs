@@ -1,9 +1,8 @@
 //! The capacity of a cluster: the highest rate at which a limit is still met.
 
-use fwit_plan::plan::threshold::{
-    ComparisonOperator, LatencyStatistic, Threshold, ThresholdMetric, parse_threshold,
-};
+use fwit_plan::plan::threshold::{ComparisonOperator, Threshold, parse_threshold};
 use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::statistic::Statistic;
 use serde::{Deserialize, Serialize};
 
 /// What a search has found so far.
@@ -86,8 +85,8 @@ impl CapacityResult {
 
     /// Whether a step has met the limit.
     pub fn has_passed(&self, step: &CapacityStep) -> bool {
-        self.parse_limit().is_some_and(|limit| match limit.metric {
-            ThresholdMetric::Latency(_, LatencyStatistic::Percentile(p)) => step.late <= 1.0 - p,
+        self.parse_limit().is_some_and(|limit| match limit.statistic {
+            Statistic::Percentile(p) => step.late <= 1.0 - p,
             _ if limit.operator == ComparisonOperator::Less => step.late < limit.limit,
             _ => step.late <= limit.limit,
         })

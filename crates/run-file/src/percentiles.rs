@@ -2,6 +2,7 @@
 
 use std::ops::{Index, IndexMut};
 
+use fwit_quantities::statistic::Statistic;
 use serde::{Deserialize, Serialize};
 
 use crate::rounding::round_to_three_decimals;
@@ -28,6 +29,15 @@ impl Percentile {
     /// Returns `None` for a quantile that is not in [`PERCENTILES`].
     pub fn from_quantile(quantile: f64) -> Option<Percentile> {
         Self::ALL.into_iter().find(|percentile| percentile.quantile() == quantile)
+    }
+
+    /// `None` for any other statistic.
+    pub fn of(statistic: Statistic) -> Option<Percentile> {
+        Self::ALL.into_iter().find(|percentile| percentile.statistic() == statistic)
+    }
+
+    pub fn statistic(self) -> Statistic {
+        Statistic::Percentile(self.quantile())
     }
 
     /// Between 0 and 1: 0.99 for p99.

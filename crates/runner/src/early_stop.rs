@@ -5,16 +5,16 @@
 //! once in half of all cases. Its confidence bound from [`fwit_stats::sequential`] is therefore
 //! compared instead.
 
-use fwit_analysis::run::columns::percentile_name;
+use fwit_analysis::run::threshold::format_threshold_value;
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{LiveRun, ViolatedThreshold};
 use fwit_engine::recorder::Recorder;
 use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::Threshold;
-use fwit_plan::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
-use fwit_quantities::sample::Measure;
-use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_plan::plan::threshold::{ComparisonOperator, threshold_name};
+use fwit_quantities::statistic::Statistic;
+use fwit_quantities::units::Micros;
 use fwit_run_file::health::ThresholdResult;
 use fwit_stats::histogram::{histogram_mean, recorded_buckets};
 use fwit_stats::sequential::{self, BatchedRatioEstimator, ConfidenceBounds};
@@ -132,11 +132,9 @@ impl ThresholdCheckInput<'_> {
     ) -> Option<ConfidenceBounds> {
         let empty_row = StatsRow::default();
         let row = self.live.view.row(threshold.op.as_deref()).unwrap_or(&empty_row);
-        match threshold.metric {
-            ThresholdMetric::Latency(measure, statistic) => {
-                self.update_latency_bounds(threshold, measure, statistic, batches)
-            }
-            ThresholdMetric::Errors => {
+        match threshold.statistic {
+            statistic if statistic.is_latency() => self.update_latency_bounds(threshold, batches),
+            Statistic::ERRORS => {
                 let errors = row.errors() as f64;
                 let successes = row.successes() as f64;
                 batches.record_cumulative_sums(errors, errors + successes);
@@ -144,7 +142,7 @@ impl ThresholdCheckInput<'_> {
             }
             // The rate is measured from the end of the window's first request on: the time before
             // that depends on how long requests take, not on the rate.
-            ThresholdMetric::Rate => {
+            Statistic::Throughput => {
                 let successes = row.successes() as f64;
                 let seconds = self.measured.as_secs();
                 if self.is_first_with_data || !self.has_finished_request {
@@ -154,24 +152,21 @@ impl ThresholdCheckInput<'_> {
                 }
                 sequential::rate_bounds(batches, self.alpha)
             }
-            ThresholdMetric::Health => result.value.map(|v| ConfidenceBounds { low: v, high: v }),
-            ThresholdMetric::LostEvents
-            | ThresholdMetric::LostEventShare
-            | ThresholdMetric::Spread => None,
+            Statistic::Health => result.value.map(|v| ConfidenceBounds { low: v, high: v }),
             // The longest outage can only grow.
-            ThresholdMetric::Outage => {
+            Statistic::OUTAGE => {
                 result.value.map(|ms| ConfidenceBounds { low: ms * 1e3, high: f64::INFINITY })
             }
+            _ => None,
         }
     }
 
     fn update_latency_bounds(
         &self,
         threshold: &Threshold,
-        measure: Measure,
-        statistic: LatencyStatistic,
         batches: &mut BatchedRatioEstimator,
     ) -> Option<ConfidenceBounds> {
+        let Threshold { statistic, measure, .. } = *threshold;
         let matches_op = |op: &str, _: &str| threshold.op.as_ref().is_none_or(|name| name == op);
         let mut flows = self.live.view.file.flows.iter();
         let of_flow = flows.find(|flow| threshold.op.as_ref() == Some(&flow.name));
@@ -191,16 +186,17 @@ impl ThresholdCheckInput<'_> {
         let n = histogram.len() as f64;
         match statistic {
             // The maximum can only grow.
-            LatencyStatistic::Max => (n > 0.0)
+            Statistic::Max => (n > 0.0)
                 .then(|| ConfidenceBounds { low: histogram.max() as f64, high: f64::INFINITY }),
-            LatencyStatistic::Mean => {
+            Statistic::Mean => {
                 batches.record_cumulative_sums(histogram_mean(&histogram) * n, n);
                 sequential::mean_bounds(&histogram, batches, self.alpha)
             }
-            LatencyStatistic::Percentile(p) => {
+            Statistic::Percentile(p) => {
                 batches.record_cumulative_sums(count_at_or_above(&histogram, threshold.limit), n);
                 sequential::quantile_bounds(&histogram, p, batches, self.alpha)
             }
+            _ => None,
         }
     }
 }
@@ -222,31 +218,13 @@ fn describe_violated_bound(
         ComparisonOperator::Equal => high < threshold.limit,
     };
     let (bound, side) = if below { (high, "at most") } else { (low, "at least") };
-    let format_value = |value: f64| match threshold.metric {
-        ThresholdMetric::Latency(..) => Micros(value.round() as u64).to_string(),
-        ThresholdMetric::Errors => format!("{}%", format_three_significant_digits(100.0 * value)),
-        _ => format!("{}/s", format_three_significant_digits(value)),
-    };
-    let name = match threshold.metric {
-        ThresholdMetric::Latency(_, LatencyStatistic::Percentile(p)) => percentile_name(p),
-        ThresholdMetric::Latency(_, LatencyStatistic::Mean) => "mean".into(),
-        ThresholdMetric::Latency(_, LatencyStatistic::Max) => "max".into(),
-        ThresholdMetric::Errors => "errors".into(),
-        ThresholdMetric::Rate => "rate".into(),
-        // These have no bound, and the threshold's own text is enough.
-        ThresholdMetric::Health
-        | ThresholdMetric::Outage
-        | ThresholdMetric::Spread
-        | ThresholdMetric::LostEvents
-        | ThresholdMetric::LostEventShare => {
-            return None;
-        }
-    };
-    Some(format!(
-        "{name} {side} {}, with the limit {}",
-        format_value(bound),
-        format_value(threshold.limit)
-    ))
+    let statistic = threshold.statistic;
+    // These have no confidence bound, and the threshold's own text is enough.
+    if matches!(statistic, Statistic::Health | Statistic::OUTAGE) {
+        return None;
+    }
+    let [bound, limit] = [bound, threshold.limit].map(|it| format_threshold_value(statistic, it));
+    Some(format!("{} {side} {bound}, with the limit {limit}", threshold_name(statistic)))
 }
 
 #[cfg(test)]

@@ -24,9 +24,9 @@ use fwit_engine::workload::labels::ResultLabels;
 use fwit_engine::workload::remains::Remains;
 use fwit_plan::plan::Population;
 use fwit_plan::plan::serialization;
-use fwit_plan::plan::threshold::ThresholdMetric;
 use fwit_plan::protocol::list_protocol_hints;
 use fwit_quantities::sample::Measure;
+use fwit_quantities::statistic::Statistic;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{OperationRecord, RunFile, WindowDurations};
 use fwit_run_file::latencies::EncodedHistogram;
@@ -289,9 +289,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     /// The latency at the cluster, and those that a threshold needs.
     fn measures_of_operations(&self) -> Vec<Measure> {
         let has_threshold = |measure: Measure| {
-            let mut metrics =
-                self.run.shared.plan.thresholds.iter().map(|threshold| threshold.metric);
-            metrics.any(|metric| matches!(metric, ThresholdMetric::Latency(of, _) if of == measure))
+            let mut thresholds = self.run.shared.plan.thresholds.iter();
+            thresholds.any(|threshold| threshold.latency_measure() == Some(measure))
         };
         let is_needed = |measure: &Measure| *measure == Measure::Cluster || has_threshold(*measure);
         Measure::ALL.into_iter().filter(is_needed).collect()
@@ -301,8 +300,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     /// may.
     fn reports_outage(&self) -> bool {
         let shared = &self.run.shared;
-        let mut metrics = shared.plan.thresholds.iter().map(|threshold| threshold.metric);
-        metrics.any(|metric| metric == ThresholdMetric::Outage) || shared.session.is_of_part()
+        let mut statistics = shared.plan.thresholds.iter().map(|threshold| threshold.statistic);
+        statistics.any(|it| it == Statistic::OUTAGE) || shared.session.is_of_part()
     }
 
     /// How long the warm-up and the measured window have lasted until `to`.
@@ -387,7 +386,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             .plan
             .thresholds
             .iter()
-            .any(|threshold| threshold.metric == ThresholdMetric::Spread);
+            .any(|threshold| threshold.statistic == Statistic::Spread);
         let homes =
             has_spread.then(|| self.home_records(&self.run.shared.recording.recorder.borrow()));
         let input = ThresholdInput {

@@ -8,5 +8,5 @@ pub const OPERATION_KINDS: [(OperationKind, &str); 2] =
 
 /// `p50`, `p99.9`.
 pub fn percentile_label(percentile: Percentile) -> String {
-    fwit_analysis::run::columns::percentile_name(percentile.quantile())
+    fwit_quantities::statistic::percentile_name(percentile.quantile())
 }

@@ -1,9 +1,9 @@
 //! Formats the statistics of a latency summary, with the caveats that qualify them.
 
-use fwit_analysis::run::columns::percentile_name;
 use fwit_analysis::run::view::{
     LatencySummary, Percentile, PercentileVisibility, percentile_visibility,
 };
+use fwit_quantities::statistic::percentile_name;
 use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 
 use crate::number_format::format_ms;

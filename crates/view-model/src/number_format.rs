@@ -47,8 +47,8 @@ pub(crate) fn format_elapsed(s: f64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use fwit_analysis::run::columns::percentile_name;
     use fwit_analysis::run::view::Percentile;
+    use fwit_quantities::statistic::percentile_name;
 
     use super::*;
 

@@ -1,8 +1,9 @@
 //! The checks that the planned requests were sent and succeeded: in total, and by operation, node
 //! and flow.
 
-use fwit_plan::plan::threshold::{self, ThresholdMetric};
+use fwit_plan::plan::threshold;
 use fwit_plan::protocol::OperationKind;
+use fwit_quantities::statistic::Statistic;
 use fwit_run_file::flows::FlowResult;
 use fwit_run_file::format::{ErrorGroup, NodeRecord, OutcomeCounts, RunFile};
 use fwit_run_file::parts::JoinedParts;
@@ -98,9 +99,7 @@ impl ErrorThresholds {
         let skipped = file.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
         let texts = file.thresholds.iter().map(|threshold| &threshold.text).chain(skipped);
         let parsed = texts.filter_map(|text| threshold::parse_threshold(text, &ops).ok());
-        ErrorThresholds(
-            parsed.filter(|t| t.metric == ThresholdMetric::Errors).map(|t| t.op).collect(),
-        )
+        ErrorThresholds(parsed.filter(|t| t.statistic == Statistic::ERRORS).map(|t| t.op).collect())
     }
 
     /// Whether a threshold applies to the operation: its own, or one for all operations.

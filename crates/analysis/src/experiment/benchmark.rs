@@ -2,6 +2,7 @@
 //! few metrics instead of a run. They are evaluated with the same statistical tests.
 
 use fwit_quantities::sides::Sides;
+use fwit_quantities::statistic::{BetterDirection, ValueUnit};
 use fwit_run_file::RunFileError;
 use fwit_stats::design::PairOrder;
 use fwit_stats::error::StatsError;
@@ -24,7 +25,6 @@ use crate::checks::{Check, CheckKind, check_with_default_name};
 use crate::judgement::caveat::{Cause, Caveats};
 use crate::judgement::failures::judge_failed_periods;
 use crate::judgement::{DisplayUnit, EvidenceBuilder, Metric, Policy, Scope, Statistic, judge};
-use crate::run::columns::{BetterDirection, ValueUnit};
 use crate::run::view::Measure;
 
 /// Fills in the view of an experiment that has no runs. Returns the checks of its periods and

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_quantities::sides::Sides;
+use fwit_quantities::statistic::BetterDirection;
 use fwit_quantities::units::Micros;
 use fwit_run_file::RunFileError;
 use fwit_run_file::format::RunFile;
@@ -38,7 +39,6 @@ use crate::judgement::{
     Basis, Conclusion, EvidenceBuilder, JudgedMetric, Judgement, Metric, Outcome, Policy,
     ResponseClass, Role, Scope, Statistic, judge,
 };
-use crate::run::columns::BetterDirection;
 
 /// The comparisons of an experiment, with the metrics of its periods and the included pairs.
 #[derive(Clone, Debug, Default)]

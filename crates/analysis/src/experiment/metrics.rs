@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::ratio::{describe_ratio, format_ratio_range, format_ratio_short};
 use fwit_quantities::sample::{Measure, are_all_refused};
+use fwit_quantities::statistic::percentile_name;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 use fwit_stats::buckets::{BucketedSample, PercentileVisibility, percentile_visibility};
 use fwit_stats::histogram::new_latency_histogram;
@@ -16,7 +17,6 @@ use super::format::MetricMargins;
 use super::test_results::ReportedVerdict;
 use super::view::MetricUnit;
 use crate::judgement::{Estimate, Metric, Scope, Statistic};
-use crate::run::columns::percentile_name;
 
 /// One period's metrics. Latencies are in microseconds. They are cluster latencies (redirects and
 /// service), or response times if the variants' clocks differ.

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 
 use fwit_quantities::sample::error_share;
 use fwit_quantities::sides::Sides;
+use fwit_quantities::statistic::ValueUnit;
 use fwit_stats::bounds::Bounds;
 use fwit_stats::multiplicity::hochberg_adjust;
 use fwit_stats::repeats::{find_disturbed_groups, geometric_mean};
@@ -29,7 +30,6 @@ use super::statistic::{Statistic, ValueLimit};
 use super::subject::Subject;
 use crate::grouping::Grouping;
 use crate::run::client_groups::{ClientGroup, ClientGroups};
-use crate::run::columns::ValueUnit;
 use crate::run::intervals::ComparisonIntervals;
 use crate::run::view::{ErrorCount, Measure, Percentile, RunView};
 

@@ -1,6 +1,7 @@
 //! The policy that turns evidence into verdicts. docs/reference/statistics.md describes it for users.
 
 use fwit_quantities::sides::Sides;
+use fwit_quantities::statistic::BetterDirection;
 use fwit_run_file::checks::CheckStatus;
 use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 use serde::{Deserialize, Serialize};
@@ -10,7 +11,6 @@ use super::generator_error::LoadGenerator;
 use super::metric::Metric;
 use super::statistic::{LARGE_FACTOR, ResponseClass, Scope, Statistic};
 use super::work::{MIN_ERROR_RISE, OutcomeShift, ShiftKind, WorkDifference};
-use crate::run::columns::BetterDirection;
 
 /// In JSON's `tendency`, values that differ by less are the same.
 const MIN_TENDENCY: f64 = 0.005;
@@ -125,7 +125,7 @@ impl JudgedMetric {
         if (estimate.ratio - 1.0).abs() < MIN_TENDENCY {
             return ChangeAssessment::Same;
         }
-        let has_direction = metric.statistic != Statistic::Other(BetterDirection::Neither)
+        let has_direction = metric.statistic.better_direction() != BetterDirection::Neither
             && estimate.basis != Basis::TooFewSamples
             && verdict.is_comparable()
             && verdict.certainty != Certainty::WithinNoise;

@@ -8,9 +8,8 @@ use fwit_stats::bounds::Bounds;
 use serde::{Deserialize, Serialize};
 
 use super::failures::{are_most_requests, has_mostly_failed};
-use super::statistic::{FaultFigure, Scope, Statistic, ValueLimit};
+use super::statistic::{BetterDirection, FaultFigure, Scope, Statistic, ValueLimit, ValueUnit};
 use crate::run::client_groups::{ClientGroup, ClientGroups, Requests, Spread};
-use crate::run::columns::{BetterDirection, StatColumn, ValueUnit};
 use crate::run::fault_phases::{FaultPhases, PhaseFigure};
 use crate::run::view::{
     CapacityFinding, Measure, OperationKind, Percentile, PercentileVisibility, RunFile, RunView,
@@ -93,21 +92,7 @@ impl DisplayUnit {
 impl Metric {
     /// With the default margin.
     pub fn new(statistic: Statistic, scope: Scope) -> Metric {
-        let (name, unit) = match statistic {
-            Statistic::Mean => ("mean".into(), ValueUnit::Micros),
-            Statistic::Percentile(p) => {
-                (crate::run::columns::percentile_name(p), ValueUnit::Micros)
-            }
-            Statistic::Throughput => ("throughput".into(), ValueUnit::PerSecond),
-            Statistic::Spread => ("spread".into(), ValueUnit::Count),
-            Statistic::Capacity => ("capacity".into(), ValueUnit::PerSecond),
-            Statistic::Share(class) => (class.label().into(), ValueUnit::Share),
-            Statistic::Fault(figure @ FaultFigure::ThroughputAfter) => {
-                (figure.label().into(), ValueUnit::PerSecond)
-            }
-            Statistic::Fault(figure) => (figure.label().into(), ValueUnit::Micros),
-            Statistic::Failures | Statistic::Other(_) => (String::new(), ValueUnit::Count),
-        };
+        let (name, unit) = (statistic.name(), statistic.unit());
         let name = match &scope {
             Scope::All => name,
             Scope::Kind(OperationKind::Read) => format!("read {name}"),
@@ -222,27 +207,11 @@ impl Metric {
     }
 
     pub fn is_higher_better(&self) -> bool {
-        matches!(
-            self.statistic,
-            Statistic::Throughput
-                | Statistic::Capacity
-                | Statistic::Fault(FaultFigure::ThroughputAfter)
-                | Statistic::Other(BetterDirection::Higher)
-        )
+        self.statistic.better_direction() == BetterDirection::Higher
     }
 
     pub fn operation(&self) -> Option<&str> {
         self.scope.operation()
-    }
-
-    /// The column of a run's table that has its values.
-    pub(crate) fn column(&self) -> Option<StatColumn> {
-        match self.statistic {
-            Statistic::Mean => Some(StatColumn::Mean),
-            Statistic::Percentile(p) => Percentile::from_quantile(p).map(StatColumn::Percentile),
-            Statistic::Throughput => Some(StatColumn::Rate),
-            _ => None,
-        }
     }
 
     /// Always positive, so that it has a ratio.
@@ -267,18 +236,17 @@ impl Metric {
 
     pub(super) fn reported_value_in(&self, run: &RunView, measure: Measure) -> Option<RunValue> {
         let of_row = |row: &StatsRow| {
-            let column = self.column()?;
-            let is_lower_bound = column.is_lower_bound(row, measure);
+            let is_lower_bound = row.is_lower_bound(self.statistic, measure);
             let limit = if is_lower_bound { ValueLimit::AtLeast } else { ValueLimit::Exact };
-            let found = RunValue::new(column.comparison_value(row, measure)?, limit);
-            let has_enough_samples = column.is_reliable(row, measure);
-            let bounds = match column {
+            let found = RunValue::new(row.value(self.statistic, measure)?, limit);
+            let has_enough_samples = row.has_enough_samples(self.statistic, measure);
+            let bounds = match Percentile::of(self.statistic) {
                 _ if has_enough_samples => found.bounds,
-                StatColumn::Percentile(percentile) => {
+                Some(percentile) => {
                     let rough = run.rough_percentiles.bounds_us(&self.scope, measure, percentile);
                     rough.map(|it| if is_lower_bound { Bounds::at_least(it.low) } else { it })
                 }
-                _ => None,
+                None => None,
             };
             Some(RunValue {
                 is_approximate: row.latency(measure).is_approximate,
@@ -290,6 +258,8 @@ impl Metric {
             })
         };
         let found = match &self.scope {
+            // Shares are compared as counts, in `work`.
+            _ if self.counts_failures() => None,
             _ if self.statistic == Statistic::Capacity => capacity_of(run),
             _ if let Statistic::Fault(figure) = self.statistic => fault_value(run, figure),
             _ if self.statistic == Statistic::Spread || self.clients.is_some() => {

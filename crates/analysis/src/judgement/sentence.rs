@@ -2,6 +2,7 @@
 
 use fwit_quantities::ratio::{describe_ratio, describe_ratio_rounded_down};
 use fwit_quantities::sides::Sides;
+use fwit_quantities::statistic::ValueUnit;
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_run_file::text_format::{format_percent, join_with_and};
 use serde::{Deserialize, Serialize};
@@ -13,7 +14,6 @@ use super::judge::{Certainty, JudgedMetric, Judgement, Outcome};
 use super::metric::Metric;
 use super::statistic::{ResponseClass, Scope, Statistic};
 use crate::grouping::labels::capitalize_generated;
-use crate::run::columns::ValueUnit;
 use crate::run::view::OperationKind;
 
 impl Reason {
@@ -214,7 +214,7 @@ const AT_LEAST: &str = "at least ";
 
 impl Metric {
     pub(super) fn is_typical_latency(&self) -> bool {
-        self.is_latency() && !self.is_tail() && self.column().is_some()
+        matches!(self.statistic, Statistic::Mean | Statistic::P50)
     }
 
     /// `reads` for their median, and otherwise its name.

@@ -29,8 +29,8 @@ use fwit_plan::plan::serialization::to_result_plan_file;
 use fwit_plan::plan::split::{
     PartIndex, PartKind, PlanSplitError, plan_for_part, split_plan, validate_native_split,
 };
-use fwit_plan::plan::threshold::ThresholdMetric;
 use fwit_quantities::sample::Measure;
+use fwit_quantities::statistic::Statistic;
 use fwit_quantities::units::Micros;
 use fwit_run_file::browsers::BrowserResult;
 use fwit_run_file::format::{
@@ -524,7 +524,7 @@ fn evaluate_merged_run(plan: &Plan, file: &mut RunFile) {
     if file.joined.as_ref().is_some_and(|joined| !joined.problems.is_empty()) {
         for (result, threshold) in file.thresholds.iter_mut().zip(&plan.thresholds) {
             // Another load than the planned one proves no pass, and may explain a rate.
-            if result.pass == Some(true) || threshold.metric == ThresholdMetric::Rate {
+            if result.pass == Some(true) || threshold.statistic == Statistic::Throughput {
                 result.pass = None;
                 result.value_text += ", but the parts are not the planned load";
             }

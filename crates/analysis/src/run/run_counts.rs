@@ -1,6 +1,7 @@
 //! The figures of a whole run that say how it went, and that no verdict rests on.
 
-use super::columns::BetterDirection;
+use fwit_quantities::statistic::BetterDirection;
+
 use super::view::RunView;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,19 +2,19 @@
 
 use fwit_quantities::ratio::{describe_ratio, format_percentage_points};
 use fwit_quantities::sides::Sides;
+use fwit_quantities::statistic::{BetterDirection, ValueUnit};
 use serde::Serialize;
 
-use super::columns::{BetterDirection, StatColumn, ValueUnit};
 use super::compare::{
     ControlRun, PlanDifference, all_operation_names, compared_measure, diff_run_plans, run_letter,
 };
 use super::intervals::{ComparisonIntervals, INTERVAL_QUANTILES};
 use super::run_counts::RunCount;
-use super::view::{LatencyGroupsView, Measure, Percentile, RunView, StatsRow};
+use super::view::{LatencyGroupsView, Measure, RunView, StatsRow};
 use crate::judgement::work::WorkDifference;
 use crate::judgement::{
     Basis, ChangeAssessment, ChosenMetric, Estimate, Evidence, EvidenceBuilder, JudgedMetric,
-    Metric, Outcome, Policy, ResponseClass, RunProfile, Scope, Statistic, judge, judge_metric,
+    Metric, Outcome, Policy, RunProfile, Scope, Statistic, judge, judge_metric,
 };
 
 /// `intervals` are those of the runs, followed by the `control` if that is another run.
@@ -277,16 +277,16 @@ impl ComparedRunHeader {
 
 /// The compared columns. Means are included only if a run comes from another tool,
 /// whose file may have nothing else.
-const RUN_COLUMNS: [StatColumn; 9] = [
-    StatColumn::Rate,
-    StatColumn::Mean,
-    StatColumn::Percentile(Percentile::P50),
-    StatColumn::Percentile(Percentile::P90),
-    StatColumn::Percentile(Percentile::P95),
-    StatColumn::Percentile(Percentile::P99),
-    StatColumn::Percentile(Percentile::P999),
-    StatColumn::Errors,
-    StatColumn::Redirected,
+const RUN_COLUMNS: [Statistic; 9] = [
+    Statistic::Throughput,
+    Statistic::Mean,
+    Statistic::P50,
+    Statistic::P90,
+    Statistic::P95,
+    Statistic::P99,
+    Statistic::P999,
+    Statistic::ERRORS,
+    Statistic::Redirected,
 ];
 
 /// Lists the metrics of a comparison, each with its value in every run and its changes.
@@ -302,12 +302,12 @@ impl MetricBuilder<'_> {
     fn build_all(&self) -> Vec<MetricAcrossRuns> {
         let has_imported = self.runs.iter().any(|run| run.file.source.is_some());
         let mut columns = RUN_COLUMNS.to_vec();
-        columns.retain(|column| has_imported || *column != StatColumn::Mean);
+        columns.retain(|column| has_imported || *column != Statistic::Mean);
 
         let mut metrics = Vec::from_iter(columns.iter().map(|column| self.column(None, *column)));
         metrics.extend(RunCount::ALL.into_iter().filter_map(|count| self.count(count)));
 
-        columns.retain(|column| *column != StatColumn::Redirected);
+        columns.retain(|column| *column != Statistic::Redirected);
         for op in all_operation_names(self.runs) {
             metrics.extend(columns.iter().map(|column| self.column(Some(&op), *column)));
         }
@@ -345,22 +345,18 @@ impl MetricBuilder<'_> {
     }
 
     /// Compares one column across all runs.
-    fn column(&self, op: Option<&str>, column: StatColumn) -> MetricAcrossRuns {
+    fn column(&self, op: Option<&str>, column: Statistic) -> MetricAcrossRuns {
         let MetricBuilder { runs, measure, evidence } = *self;
         let rows = Vec::from_iter(runs.iter().map(|run| run.row(op)));
-        let flags = |predicate: fn(StatColumn, &StatsRow, Measure) -> bool| {
+        let flags = |predicate: fn(&StatsRow, Statistic, Measure) -> bool| {
             Vec::from_iter(
-                rows.iter().map(|row| row.is_some_and(|row| predicate(column, row, measure))),
+                rows.iter().map(|row| row.is_some_and(|row| predicate(row, column, measure))),
             )
         };
-        let values =
-            Vec::from_iter(rows.iter().map(|row| column.comparison_value((*row)?, measure)));
-        let reliable = flags(StatColumn::is_reliable);
-        let is_lower_bound = flags(StatColumn::is_lower_bound);
-        let metric = Metric {
-            unit: column.unit(),
-            ..Metric::new(statistic_of(column), Scope::of_operation(op))
-        };
+        let values = Vec::from_iter(rows.iter().map(|row| (*row)?.value(column, measure)));
+        let reliable = flags(StatsRow::has_enough_samples);
+        let is_lower_bound = flags(StatsRow::is_lower_bound);
+        let metric = Metric::new(column, Scope::of_operation(op));
         let is_approximate = rows.iter().flatten().any(|row| row.latency(measure).is_approximate);
         let change = |run: usize| {
             // A lower bound has no meaningful ratio.
@@ -374,7 +370,7 @@ impl MetricBuilder<'_> {
                 is_approximate,
                 ..Estimate::new(metric.clone(), Sides::new(values[0]?, values[run]?))
             };
-            if column == StatColumn::Redirected {
+            if column == Statistic::Redirected {
                 return Some(MetricChange::new(estimate, &WorkDifference::default()));
             }
             let chosen = [ChosenMetric::from(metric.clone())];
@@ -383,8 +379,8 @@ impl MetricBuilder<'_> {
         };
         MetricAcrossRuns {
             op: op.map(String::from),
-            id: column.id(),
-            name: column.comparison_name(),
+            id: column.name(),
+            name: column.name(),
             unit: column.unit(),
             better: column.better_direction(),
             changes: (0..runs.len()).map(change).collect(),
@@ -392,16 +388,6 @@ impl MetricBuilder<'_> {
             reliable,
             is_lower_bound,
         }
-    }
-}
-
-fn statistic_of(column: StatColumn) -> Statistic {
-    match column {
-        StatColumn::Rate => Statistic::Throughput,
-        StatColumn::Mean => Statistic::Mean,
-        StatColumn::Percentile(percentile) => Statistic::Percentile(percentile.quantile()),
-        StatColumn::Errors => Statistic::Share(ResponseClass::Errors),
-        _ => Statistic::Other(column.better_direction()),
     }
 }
 
@@ -466,9 +452,7 @@ mod tests {
         b.total.cluster.at_us[Percentile::P50] = 4_400;
         let c = SingleRuns::new(&[&a, &b], Measure::Cluster);
         let p50 = find_metric(&c, None, "p50");
-        let table = [&a, &b].map(|run| {
-            StatColumn::Percentile(Percentile::P50).table_value(&run.total, Measure::Cluster)
-        });
+        let table = [&a, &b].map(|run| run.total.value(Statistic::P50, Measure::Cluster));
         assert_eq!((&p50.values[..], table), (&table[..], [Some(4_000.0), Some(4_400.0)]));
         assert_eq!(p50.changes[1].as_ref().unwrap().description, "10 % slower");
     }

@@ -1,8 +1,8 @@
 //! Evaluates thresholds against the measurements so far.
 
 use fwit_plan::plan::Threshold;
-use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric};
 use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::statistic::{Statistic, ValueUnit};
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::client_pauses::ClientPauses;
 use fwit_run_file::flows::{FlowResult, FlowStepResult};
@@ -13,10 +13,7 @@ use fwit_run_file::text_format::{format_count_with_noun, format_integer, format_
 use super::client_groups::{MissingSpread, Requests, Spread};
 use super::flows::build_step_row;
 use super::row_figures;
-use super::view::{
-    LatencySummary, Measure, Percentile, PercentileVisibility, RunView, StatsRow,
-    SubscriberResults, percentile_visibility,
-};
+use super::view::{Measure, Percentile, RunView, StatsRow, SubscriberResults};
 
 /// The numbers that thresholds are evaluated on.
 #[derive(Clone, Copy, Debug)]
@@ -67,7 +64,6 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
 }
 
 pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> ThresholdResult {
-    let metric = threshold.metric;
     let of_step = find_whole_waits(threshold, input.flow_results);
     let row = match &threshold.op {
         None => Some(input.total),
@@ -99,12 +95,12 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         let rate = format_three_significant_digits(rate);
         format!(", or {rate}/s with {passes} that the end cut off{advice}")
     });
-    let is_time = matches!(metric, ThresholdMetric::Latency(..) | ThresholdMetric::Outage);
+    let is_time = threshold.statistic.unit() == ValueUnit::Micros;
     ThresholdResult {
         text: threshold.text.clone(),
         // Files have times in milliseconds.
         value: Some(if is_time { value / 1e3 } else { value }),
-        value_text: reading.describe(metric, input.health)
+        value_text: reading.describe(threshold.statistic, input.health)
             + &reservation.map(Reservation::describe).unwrap_or_default()
             + of_cut_off.or(schedule).as_deref().unwrap_or_default(),
         pass: (!is_unknown && !is_undecided).then(|| passes(threshold, value)),
@@ -114,10 +110,8 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
 
 /// For a threshold on the latency of a step whose operation counts each try.
 fn find_whole_waits(threshold: &Threshold, flows: &[FlowResult]) -> Option<StatsRow> {
-    let is_latency = matches!(
-        threshold.metric,
-        ThresholdMetric::Latency(Measure::Cluster | Measure::Response, _)
-    );
+    let is_latency =
+        matches!(threshold.latency_measure(), Some(Measure::Cluster | Measure::Response));
     let op = threshold.op.as_deref().filter(|_| is_latency)?;
     let steps = flows.iter().flat_map(|flow| &flow.steps);
     let polled = steps.filter(|step| step.op == op && step.counts_each_try);
@@ -133,7 +127,7 @@ fn find_rate_with_cut_off_passes(
     rate: f64,
     input: &ThresholdInput,
 ) -> Option<(f64, u64)> {
-    let name = threshold.op.as_ref().filter(|_| threshold.metric == ThresholdMetric::Rate)?;
+    let name = threshold.op.as_ref().filter(|_| threshold.statistic == Statistic::Throughput)?;
     let flow = input.flow_results.iter().find(|flow| flow.name == *name)?;
     let added = flow.begun_on_time.checked_sub(flow.completed_in_measured_time())?;
     let of_begun = flow.begun_on_time as f64 / input.measured_s;
@@ -150,17 +144,17 @@ fn find_effect_of_schedule(
         let share = format_percent(share);
         format!(", but the clients backed off for {share} of the time, in which {consequence}")
     };
-    let (other_value, reason) = match threshold.metric {
-        ThresholdMetric::Errors => {
+    let (other_value, reason) = match threshold.statistic {
+        Statistic::ERRORS => {
             let share = input.pauses.share_hiding_errors();
             (value + (1.0 - value) * share, backed_off(share, "more requests may have failed"))
         }
-        ThresholdMetric::Rate => {
+        Statistic::Throughput => {
             let share = input.pauses.share_hiding_successes();
             let rate = value / (1.0 - share).max(f64::EPSILON);
             (rate, backed_off(share, "more requests may have succeeded"))
         }
-        ThresholdMetric::Outage => {
+        Statistic::OUTAGE => {
             let observed = input.longest_observed_outage?;
             let reason =
                 format!(", but it may have ended after {observed}, when the clients paused");
@@ -180,12 +174,12 @@ fn would_fail_if_higher(threshold: &Threshold, value: f64) -> bool {
 }
 
 fn describe_missing_value(threshold: &Threshold, input: &ThresholdInput) -> String {
-    let text = match threshold.metric {
-        metric if metric.is_event_metric() => {
+    let text = match threshold.statistic {
+        statistic if statistic.is_of_events() => {
             "no result yet, or no event was published while a subscriber listened"
         }
-        ThresholdMetric::Outage => "no write was attempted",
-        ThresholdMetric::Spread => match read_spread(threshold, input) {
+        Statistic::OUTAGE => "no write was attempted",
+        Statistic::Spread => match read_spread(threshold, input) {
             Err(MissingSpread::OneNode) => "it needs clients on two or more nodes",
             Err(MissingSpread::TooFewAt(node)) => {
                 return format!("the clients of {node} had too few responses");
@@ -229,19 +223,10 @@ impl Reading {
         }
     }
 
-    fn describe(self, metric: ThresholdMetric, health: HealthVerdict) -> String {
-        let value = self.value();
-        let text = match metric {
-            ThresholdMetric::Latency(..) | ThresholdMetric::Outage => {
-                Micros(value.round() as u64).to_string()
-            }
-            ThresholdMetric::LostEvents => format_integer(value as u64),
-            ThresholdMetric::Errors | ThresholdMetric::LostEventShare => {
-                format!("{}%", format_three_significant_digits(100.0 * value))
-            }
-            ThresholdMetric::Rate => format!("{}/s", format_three_significant_digits(value)),
-            ThresholdMetric::Spread => format!("{}×", format_three_significant_digits(value)),
-            ThresholdMetric::Health => health.name().to_string(),
+    fn describe(self, statistic: Statistic, health: HealthVerdict) -> String {
+        let text = match statistic {
+            Statistic::Health => health.name().to_string(),
+            _ => format_threshold_value(statistic, self.value()),
         };
         match self {
             Reading::Exact(_) => text,
@@ -251,30 +236,43 @@ impl Reading {
     }
 }
 
+/// With its unit, in the spelling of thresholds.
+pub fn format_threshold_value(statistic: Statistic, value: f64) -> String {
+    match statistic.unit() {
+        _ if statistic == Statistic::Spread => {
+            format!("{}×", format_three_significant_digits(value))
+        }
+        ValueUnit::Micros => Micros(value.round() as u64).to_string(),
+        ValueUnit::Count => format_integer(value as u64),
+        ValueUnit::Share => format!("{}%", format_three_significant_digits(100.0 * value)),
+        ValueUnit::PerSecond => format!("{}/s", format_three_significant_digits(value)),
+    }
+}
+
 /// `None` if there is too little data.
 fn read_metric(threshold: &Threshold, row: &StatsRow, input: &ThresholdInput) -> Option<Reading> {
     let min_requests = if input.is_final { 1 } else { MIN_REQUESTS_FOR_ERROR_SHARE };
     let lost = input.events.total_lost() as f64;
     let expected_events = input.events.total_delivered() as f64 + lost;
-    let value = match threshold.metric {
-        ThresholdMetric::Latency(measure, stat) => latency_stat_us(row, measure, stat),
-        ThresholdMetric::Errors if !row.error_count().is_exact() => {
+    let value = match threshold.statistic {
+        Statistic::ERRORS if !row.error_count().is_exact() => {
             return Some(Reading::AtLeast(row.error_share()));
         }
-        ThresholdMetric::Errors => {
+        Statistic::ERRORS => {
             (row.successes() + row.errors() >= min_requests).then(|| row.error_share())
         }
-        ThresholdMetric::Rate => (input.measured_s >= MIN_S_FOR_RATE).then_some(row.rate_per_s),
-        ThresholdMetric::Health => {
+        Statistic::Throughput => (input.measured_s >= MIN_S_FOR_RATE).then_some(row.rate_per_s),
+        Statistic::Health => {
             (input.health != HealthVerdict::NotJudged).then(|| f64::from(input.health as u8))
         }
-        ThresholdMetric::LostEvents => (expected_events > 0.0).then_some(lost),
-        ThresholdMetric::LostEventShare => (expected_events > 0.0).then(|| lost / expected_events),
-        ThresholdMetric::Spread => read_spread(threshold, input).ok(),
-        ThresholdMetric::Outage if input.longest_outage < input.longest_outage_with_pauses => {
+        Statistic::LostEvents => (expected_events > 0.0).then_some(lost),
+        Statistic::LostEventShare => (expected_events > 0.0).then(|| lost / expected_events),
+        Statistic::Spread => read_spread(threshold, input).ok(),
+        Statistic::OUTAGE if input.longest_outage < input.longest_outage_with_pauses => {
             return input.longest_outage.map(|outage| Reading::AtLeast(outage.0 as f64));
         }
-        ThresholdMetric::Outage => input.longest_outage.map(|outage| outage.0 as f64),
+        Statistic::OUTAGE => input.longest_outage.map(|outage| outage.0 as f64),
+        statistic => row.value(statistic, threshold.measure),
     };
     match value {
         Some(value) => Some(Reading::Exact(value)),
@@ -283,30 +281,11 @@ fn read_metric(threshold: &Threshold, row: &StatsRow, input: &ThresholdInput) ->
     }
 }
 
-/// The value in µs; `None` if tables would not show it either.
-fn latency_stat_us(row: &StatsRow, measure: Measure, stat: LatencyStatistic) -> Option<f64> {
-    let summary = row.latency(measure);
-    match stat {
-        _ if summary.count_including_censored() == 0 => None,
-        LatencyStatistic::Mean if summary.count == 0 => None,
-        LatencyStatistic::Mean => Some(summary.mean_including_censored_us()),
-        LatencyStatistic::Max => Some(summary.max_us as f64),
-        LatencyStatistic::Percentile(p) => {
-            let percentile = Percentile::from_quantile(p)?;
-            (percentile_visibility(p, summary.count_including_censored())
-                != PercentileVisibility::Hidden)
-                .then(|| summary.at_us[percentile] as f64)
-        }
-    }
-}
-
 /// A percentile with too few samples lies between a lower one and the maximum. If the limit does
 /// not, this is the bound nearer to it.
 fn deciding_bound_us(row: &StatsRow, threshold: &Threshold) -> Option<Reading> {
-    let ThresholdMetric::Latency(measure, LatencyStatistic::Percentile(_)) = threshold.metric
-    else {
-        return None;
-    };
+    Percentile::of(threshold.statistic)?;
+    let measure = threshold.measure;
     let summary = Some(row.latency(measure)).filter(|summary| summary.count > 0)?;
     let shown = Percentile::ALL
         .into_iter()
@@ -355,25 +334,22 @@ fn find_reservation(
     reading: Reading,
     input: &ThresholdInput,
 ) -> Option<Reservation> {
-    if matches!(reading, Reading::Exact(_)) && is_among_timeouts(row, threshold.metric) {
+    if matches!(reading, Reading::Exact(_)) && is_among_timeouts(row, threshold) {
         return Some(Reservation::AmongTimeouts);
     }
     let could_fail = would_fail_if_higher(threshold, reading.value());
-    match threshold.metric {
-        ThresholdMetric::Latency(..) | ThresholdMetric::Spread
-            if could_fail && input.has_unsent_load =>
-        {
+    let Threshold { statistic, measure, .. } = *threshold;
+    let depends_on_load = statistic.is_latency() || statistic == Statistic::Spread;
+    match statistic {
+        _ if depends_on_load && could_fail && input.has_unsent_load => {
             Some(Reservation::UnsentLoad)
         }
-        ThresholdMetric::Latency(measure, _) if row.latency(measure).count == 0 => {
+        _ if statistic.is_latency() && row.latency(measure).count == 0 => {
             Some(Reservation::NoSuccess)
         }
-        ThresholdMetric::Latency(measure, statistic) => {
-            is_lower_bound(row.latency(measure), statistic)
-                .then_some(Reservation::AmongUnsuccessful)
-        }
-        ThresholdMetric::Errors => row.missing_failures.map(|_| Reservation::MissingFailures),
-        ThresholdMetric::Outage if could_fail => {
+        _ if row.is_lower_bound(statistic, measure) => Some(Reservation::AmongUnsuccessful),
+        Statistic::ERRORS => row.missing_failures.map(|_| Reservation::MissingFailures),
+        Statistic::OUTAGE if could_fail => {
             let with_pauses = input.longest_outage_with_pauses?;
             (!passes(threshold, with_pauses.0 as f64)).then_some(Reservation::OwnPauses)
         }
@@ -381,23 +357,14 @@ fn find_reservation(
     }
 }
 
-fn is_among_timeouts(row: &StatsRow, metric: ThresholdMetric) -> bool {
-    let (measure, quantile) = match metric {
-        ThresholdMetric::Latency(measure, LatencyStatistic::Percentile(p)) => (measure, p),
-        ThresholdMetric::Latency(measure, LatencyStatistic::Max) => (measure, 1.0),
+fn is_among_timeouts(row: &StatsRow, threshold: &Threshold) -> bool {
+    let measure = threshold.measure;
+    let quantile = match threshold.statistic {
+        Statistic::Percentile(p) => p,
+        Statistic::Max => 1.0,
         _ => return false,
     };
     row_figures::is_among_timeouts(quantile, row.successes(), row.timeouts_in(measure))
-}
-
-fn is_lower_bound(summary: &LatencySummary, statistic: LatencyStatistic) -> bool {
-    match statistic {
-        LatencyStatistic::Percentile(p) => {
-            Percentile::from_quantile(p).is_some_and(|p| summary.is_percentile_lower_bound(p))
-        }
-        LatencyStatistic::Max => summary.is_max_lower_bound(),
-        LatencyStatistic::Mean => false,
-    }
 }
 
 #[cfg(test)]

@@ -4,10 +4,11 @@ use std::cell::RefCell;
 use std::ops::Range;
 
 use fwit_plan::plan::chaos::ChaosAction;
-use fwit_plan::plan::threshold::{self, ComparisonOperator, LatencyStatistic, ThresholdMetric};
+use fwit_plan::plan::threshold::{self, ComparisonOperator};
 use fwit_plan::plan::{ArrivalDistribution, LoadModel, Plan, Threshold};
 use fwit_plan::protocol::FlowStep;
 use fwit_quantities::sample::{Measure, RequestOutcome};
+use fwit_quantities::statistic::Statistic;
 use fwit_quantities::units::Micros;
 use fwit_run_file::capacity::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
 use fwit_run_file::format::FlowSecondStats;
@@ -96,9 +97,9 @@ impl CapacitySearch {
 
     /// Length of the measured part of a step at this rate, s.
     fn step_duration_s(&self, rate: f64) -> u64 {
-        let preferred_s = match self.limit.metric {
+        let preferred_s = match self.limit.statistic {
             _ if self.state.borrow().estimator.is_still_bracketing() => COARSE_STEP_S,
-            ThresholdMetric::Latency(..) => {
+            Statistic::Percentile(_) => {
                 (STEP_TO_LIMIT_RATIO * self.limit.limit / 1e6).clamp(MIN_STEP_S, MAX_STEP_S)
             }
             _ => MIN_STEP_S,
@@ -131,8 +132,8 @@ impl CapacitySearch {
             steps.iter().filter(passed).map(|measured| measured.step.rate_per_s).reduce(f64::max);
         let step_s = self.step_duration_s(max_passed_rate.unwrap_or(self.max_rate)) as f64;
         // An overload of less than this fraction would not exceed the limit within a step.
-        let unseen = match self.limit.metric {
-            ThresholdMetric::Latency(..) => self.limit.limit / 1e6 / step_s,
+        let unseen = match self.limit.statistic {
+            Statistic::Percentile(_) => self.limit.limit / 1e6 / step_s,
             _ => 0.0,
         };
         let Some(estimate) = estimator.estimate(unseen) else {
@@ -445,12 +446,13 @@ fn measure_and_allowed_fraction(limit: &Threshold) -> Result<(Measure, f64), Str
     if !matches!(limit.operator, ComparisonOperator::Less | ComparisonOperator::AtMost) {
         return Err(format!("“{}” is not an upper limit. {help}", limit.text));
     }
-    let (measure, share) = match limit.metric {
-        ThresholdMetric::Latency(
-            measure @ (Measure::Cluster | Measure::Response),
-            LatencyStatistic::Percentile(p),
-        ) => (measure, 1.0 - p),
-        ThresholdMetric::Errors => (Measure::Cluster, limit.limit),
+    let (measure, share) = match limit.statistic {
+        Statistic::Percentile(p)
+            if matches!(limit.measure, Measure::Cluster | Measure::Response) =>
+        {
+            (limit.measure, 1.0 - p)
+        }
+        Statistic::ERRORS => (Measure::Cluster, limit.limit),
         _ => return Err(format!("“{}” can't limit a capacity. {help}", limit.text)),
     };
     if !(share > 0.0 && share <= MAX_FAILURE_FRACTION) {
@@ -535,7 +537,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     ) -> StepSums {
         let recorder = self.shared.recording.recorder.borrow();
         let operations = self.shared.protocol.operations();
-        let limits_latency = matches!(search.limit.metric, ThresholdMetric::Latency(..));
+        let limits_latency = search.limit.statistic.is_latency();
         measured.ops = vec![LatencyTotals::default(); operations.len()];
         measured.nodes = vec![LatencyTotals::default(); recorder.node_tallies().len()];
 
@@ -601,7 +603,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             if search.limit.op.as_ref() == Some(&flow.name) {
                 sums.ended += (passes.completed() + passes.failed()) as f64;
                 sums.late += passes.failed() as f64;
-                if matches!(search.limit.metric, ThresholdMetric::Latency(..)) {
+                if search.limit.statistic.is_latency() {
                     sums.late += count_above_limit(&passes.durations, search.limit.limit);
                 }
                 sums.latencies.merge(&passes.durations);

@@ -7,13 +7,14 @@
 //!
 //! More tests are in crates/runner/tests/merge/.
 
+use fwit_quantities::statistic::Statistic;
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
 pub use super::file::MAX_RATE_PER_PART;
 use super::problem::MAX_NAME_CHARS;
-use super::threshold::{ComparisonOperator, ThresholdMetric};
+use super::threshold::ComparisonOperator;
 use super::{CountLimit, CountUnit, LoadModel, LoadStage, Plan, RowOrder, Threshold};
 use crate::protocol::{DataFileUse, ProtocolFeature};
 
@@ -235,7 +236,7 @@ pub fn plan_for_part(plan: &Plan, kind: PartKind, share: PartIndex) -> Plan {
 /// A limit on the rate shrinks with the part's share of the load. If its flows or stages have
 /// different shares, the one that is easiest to meet applies. `None` if no share does.
 fn threshold_for_part(threshold: &Threshold, plan: &Plan, share: PartIndex) -> Option<Threshold> {
-    if threshold.metric != ThresholdMetric::Rate || share.count == 1 {
+    if threshold.statistic != Statistic::Throughput || share.count == 1 {
         return Some(threshold.clone());
     }
     let fractions = load_fractions(plan, share).into_iter();

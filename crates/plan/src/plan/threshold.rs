@@ -6,6 +6,7 @@
 //! not met.
 
 use fwit_quantities::sample::Measure;
+use fwit_quantities::statistic::{Statistic, ValueUnit};
 use fwit_quantities::units::parse_decimal;
 
 /// One condition on a run.
@@ -17,48 +18,12 @@ pub struct Threshold {
     pub abort: bool,
     /// The operation that it applies to; `None` for all.
     pub op: Option<String>,
-    /// The metric that is compared with the limit.
-    pub metric: ThresholdMetric,
+    pub statistic: Statistic,
+    /// Which time a latency is of.
+    pub measure: Measure,
     pub operator: ComparisonOperator,
-    /// The limit: µs, a fraction (0 to 1), a count, a ratio, successful requests per second, or 0, 1, 2 for
-    /// `healthy`, `doubtful`, `client-limited`.
+    /// In the unit of the statistic.
     pub limit: f64,
-}
-
-/// A metric that a threshold checks.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum ThresholdMetric {
-    /// A latency, µs.
-    Latency(Measure, LatencyStatistic),
-    /// Failed requests as a fraction of all that were not aborted.
-    Errors,
-    /// Successful requests per second.
-    Rate,
-    /// The health of the measurement.
-    Health,
-    /// Acknowledged events that a subscriber did not receive, summed over all subscribers.
-    LostEvents,
-    /// The same as a fraction of all events that the subscribers should have received.
-    LostEventShare,
-    /// The longest time during which writes were attempted and none was acknowledged, µs.
-    Outage,
-    /// The highest median of reads per home node, divided by the lowest.
-    Spread,
-}
-
-impl ThresholdMetric {
-    pub fn is_event_metric(self) -> bool {
-        matches!(self, ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare)
-    }
-}
-
-/// A statistic of a latency.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum LatencyStatistic {
-    /// One of the percentiles in the tables, 0 to 1.
-    Percentile(f64),
-    Mean,
-    Max,
 }
 
 /// How value and limit are compared.
@@ -123,31 +88,36 @@ pub fn parse_threshold(text: &str, ops: &[&str]) -> Result<Threshold, ThresholdE
         return Err(error_at(&rest[rest.len()..], reason.into()));
     };
 
-    let (op, metric) =
+    let NamedMetric { op, statistic, measure } =
         parse_operation_and_metric(left, ops).map_err(|(part, reason)| error_at(part, reason))?;
-    if abort && metric.is_event_metric() {
+    if abort && statistic.is_of_events() {
         let reason = "an event is only known to be lost after the load: remove “abort:”";
         return Err(error_at(text, reason.into()));
     }
-    if abort && metric == ThresholdMetric::Spread {
+    if abort && statistic == Statistic::Spread {
         let reason = "the spread is only decided after the load: remove “abort:”";
         return Err(error_at(text, reason.into()));
     }
-    let metric = match metric {
-        ThresholdMetric::LostEvents if value.ends_with('%') => ThresholdMetric::LostEventShare,
-        metric => metric,
+    let statistic = match statistic {
+        Statistic::LostEvents if value.ends_with('%') => Statistic::LostEventShare,
+        statistic => statistic,
     };
-    let limit = parse_limit(metric, value).map_err(|reason| error_at(value, reason))?;
+    let limit = parse_limit(statistic, value).map_err(|reason| error_at(value, reason))?;
 
     // Files and reports have the full name of the metric.
     let text = match expand_latency_shorthand(left, ops) {
         Some(full) => text.replacen(left, &full, 1),
         _ => text.to_string(),
     };
-    Ok(Threshold { text, abort, op, metric, operator, limit })
+    Ok(Threshold { text, abort, op, statistic, measure, operator, limit })
 }
 
 impl Threshold {
+    /// `None` unless it limits a latency.
+    pub fn latency_measure(&self) -> Option<Measure> {
+        self.statistic.is_latency().then_some(self.measure)
+    }
+
     /// The same threshold on a rate, with another limit in requests per second.
     pub(super) fn with_rate_limit(&self, limit: f64) -> Threshold {
         let value = split_comparison(&self.text).map_or("", |comparison| comparison.value);
@@ -177,9 +147,29 @@ fn split_comparison(text: &str) -> Option<Comparison<'_>> {
 }
 
 const LOST_EVENTS: &str = "events.lost";
-/// The percentiles that thresholds may use.
-const PERCENTILES: [(&str, f64); 5] =
-    [("p50", 0.5), ("p90", 0.9), ("p95", 0.95), ("p99", 0.99), ("p99.9", 0.999)];
+/// What may follow a measure.
+const LATENCY_STATISTICS: [Statistic; 7] = [
+    Statistic::P50,
+    Statistic::P90,
+    Statistic::P95,
+    Statistic::P99,
+    Statistic::P999,
+    Statistic::Mean,
+    Statistic::Max,
+];
+/// What needs no measure.
+const OTHER_STATISTICS: [Statistic; 5] = [
+    Statistic::ERRORS,
+    Statistic::Throughput,
+    Statistic::Health,
+    Statistic::OUTAGE,
+    Statistic::Spread,
+];
+
+/// As thresholds and rules spell it.
+pub fn threshold_name(statistic: Statistic) -> String {
+    if statistic == Statistic::Throughput { "rate".into() } else { statistic.name() }
+}
 
 /// A name that begins with one of these is not reported as an unknown operation.
 const KEYWORDS: [&str; 9] =
@@ -205,14 +195,26 @@ fn expand_latency_shorthand(text: &str, ops: &[&str]) -> Option<String> {
         .then(|| format!("{op}cluster.{statistic}"))
 }
 
-/// Parses the metric: `get.service.p95`, `errors`. Returns the operation, `None` for all, and the
-/// metric.
+/// What `get.service.p95` or `errors` names.
+#[derive(Debug)]
+pub struct NamedMetric {
+    /// `None` for all.
+    pub op: Option<String>,
+    pub statistic: Statistic,
+    pub measure: Measure,
+}
+
+/// An error has the part of `text` that is wrong.
 pub fn parse_operation_and_metric<'t>(
     text: &'t str,
     ops: &[&str],
-) -> Result<(Option<String>, ThresholdMetric), (&'t str, String)> {
+) -> Result<NamedMetric, (&'t str, String)> {
     if text == LOST_EVENTS {
-        return Ok((None, ThresholdMetric::LostEvents));
+        return Ok(NamedMetric {
+            op: None,
+            statistic: Statistic::LostEvents,
+            measure: Measure::Cluster,
+        });
     }
     if let Some(full) = expand_latency_shorthand(text, ops) {
         return parse_operation_and_metric(&full, ops).map_err(|(_, reason)| (text, reason));
@@ -222,7 +224,7 @@ pub fn parse_operation_and_metric<'t>(
         Some(("all", rest)) => (None, rest),
         _ => (None, text),
     };
-    let metric = parse_metric(metric_text).map_err(|reason| {
+    let (statistic, measure) = parse_metric(metric_text).map_err(|reason| {
         let known = text.split('.').next().unwrap_or_default();
         if op.is_none() && text.contains('.') && !KEYWORDS.contains(&known) {
             (text, format!("“{known}” is not an operation; there are: {}", ops.join(", ")))
@@ -230,23 +232,21 @@ pub fn parse_operation_and_metric<'t>(
             (metric_text, reason)
         }
     })?;
-    if matches!(metric, ThresholdMetric::Health | ThresholdMetric::Outage) && op.is_some() {
+    if matches!(statistic, Statistic::Health | Statistic::OUTAGE) && op.is_some() {
         return Err((
             text,
             format!("{metric_text} applies to the whole run: leave the operation out"),
         ));
     }
-    Ok((op, metric))
+    Ok(NamedMetric { op, statistic, measure })
 }
 
-fn parse_metric(text: &str) -> Result<ThresholdMetric, String> {
-    match text {
-        "errors" => return Ok(ThresholdMetric::Errors),
-        "rate" => return Ok(ThresholdMetric::Rate),
-        "health" => return Ok(ThresholdMetric::Health),
-        "outage" => return Ok(ThresholdMetric::Outage),
-        "spread" => return Ok(ThresholdMetric::Spread),
-        _ => {}
+fn parse_metric(text: &str) -> Result<(Statistic, Measure), String> {
+    let find = |known: &[Statistic], name: &str| {
+        known.iter().copied().find(|statistic| threshold_name(*statistic) == name)
+    };
+    if let Some(statistic) = find(&OTHER_STATISTICS, text) {
+        return Ok((statistic, Measure::Cluster));
     }
     let (measure, stat) = text.split_once('.').unwrap_or((text, ""));
     let Some(measure) = Measure::ALL.into_iter().find(|m| m.name() == measure) else {
@@ -254,29 +254,30 @@ fn parse_metric(text: &str) -> Result<ThresholdMetric, String> {
             "“{text}” is not known: write p95 (or service.p95, wait.p95, response.p95, first_byte.p95), errors, rate, spread, outage, events.lost or health, as in p95 < 200ms, errors < 1% or rate > 100"
         ));
     };
-    let stat = match stat {
-        "mean" => LatencyStatistic::Mean,
-        "max" => LatencyStatistic::Max,
-        name => match PERCENTILES.iter().find(|(p, _)| *p == name) {
-            Some((_, p)) => LatencyStatistic::Percentile(*p),
-            None => {
-                return Err(format!(
-                    "“{name}” is not known: choose p50, p90, p95, p99, p99.9, mean or max"
-                ));
-            }
-        },
-    };
-    Ok(ThresholdMetric::Latency(measure, stat))
+    let statistic = find(&LATENCY_STATISTICS, stat).ok_or_else(|| {
+        format!("“{stat}” is not known: choose p50, p90, p95, p99, p99.9, mean or max")
+    })?;
+    Ok((statistic, measure))
 }
 
 /// Names of the health verdicts, best first.
 const HEALTH_LEVELS: [&str; 3] = ["healthy", "doubtful", "client-limited"];
 
 /// Parses a threshold's limit, whose unit depends on the metric.
-fn parse_limit(metric: ThresholdMetric, text: &str) -> Result<f64, String> {
+fn parse_limit(statistic: Statistic, text: &str) -> Result<f64, String> {
     let number = |text: &str| parse_decimal(text).filter(|n| *n >= 0.0);
-    match metric {
-        ThresholdMetric::Latency(..) | ThresholdMetric::Outage => {
+    match statistic.unit() {
+        _ if statistic == Statistic::Spread => {
+            number(text.trim_end_matches(['x', '×'])).filter(|ratio| *ratio >= 1.0).ok_or_else(
+                || format!("“{text}” is not a spread: write a ratio of 1 or more, such as 1.5"),
+            )
+        }
+        _ if statistic == Statistic::Health => {
+            HEALTH_LEVELS.iter().position(|v| *v == text).map(|i| i as f64).ok_or_else(|| {
+                format!("“{text}” is not a verdict: choose {}", HEALTH_LEVELS.join(", "))
+            })
+        }
+        ValueUnit::Micros => {
             let units = [("ms", 1e3), ("µs", 1.0), ("us", 1.0), ("s", 1e6)];
             let found = units
                 .iter()
@@ -285,33 +286,22 @@ fn parse_limit(metric: ThresholdMetric, text: &str) -> Result<f64, String> {
                 format!("“{text}” is not a time: write a number and µs, ms or s, such as 50ms")
             })
         }
-        ThresholdMetric::LostEvents => number(text).ok_or_else(|| {
+        ValueUnit::Count => number(text).ok_or_else(|| {
             format!("“{text}” is not a count or a share: write a number, such as 0 or 0.1%")
         }),
-        ThresholdMetric::Errors | ThresholdMetric::LostEventShare => match text.strip_suffix('%') {
+        ValueUnit::Share => match text.strip_suffix('%') {
             Some(percent) => number(percent).map(|n| n / 100.0),
             // Without a unit, the number may be a count or a share. Only 0 is the same as both.
             None => number(text).filter(|n| *n == 0.0),
         }
         .ok_or_else(|| format!("“{text}” is not a share: write a number and %, such as 0.1%")),
-        ThresholdMetric::Rate => number(text.strip_suffix("/s").unwrap_or(text))
+        ValueUnit::PerSecond => number(text.strip_suffix("/s").unwrap_or(text))
             .ok_or_else(|| format!("“{text}” is not a rate: write a number and /s, such as 200/s")),
-        ThresholdMetric::Spread => {
-            number(text.trim_end_matches(['x', '×'])).filter(|ratio| *ratio >= 1.0).ok_or_else(
-                || format!("“{text}” is not a spread: write a ratio of 1 or more, such as 1.5"),
-            )
-        }
-        ThresholdMetric::Health => {
-            HEALTH_LEVELS.iter().position(|v| *v == text).map(|i| i as f64).ok_or_else(|| {
-                format!("“{text}” is not a verdict: choose {}", HEALTH_LEVELS.join(", "))
-            })
-        }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use fwit_quantities::sample::Measure;
     use proptest::prelude::*;
 
     use super::*;
@@ -320,30 +310,16 @@ mod tests {
 
     #[test]
     fn parses_valid_thresholds() {
-        let p95 = ThresholdMetric::Latency(Measure::Service, LatencyStatistic::Percentile(0.95));
+        let p95 = Statistic::P95;
         for (text, op, metric, sign, limit, abort) in [
             ("get.service.p95 < 50ms", Some("get"), p95, ComparisonOperator::Less, 50_000.0, false),
             ("service.p95<=1.5s", None, p95, ComparisonOperator::AtMost, 1_500_000.0, false),
-            (
-                "abort: errors < 5%",
-                None,
-                ThresholdMetric::Errors,
-                ComparisonOperator::Less,
-                0.05,
-                true,
-            ),
-            (
-                " all.errors = 0 ",
-                None,
-                ThresholdMetric::Errors,
-                ComparisonOperator::Equal,
-                0.0,
-                false,
-            ),
+            ("abort: errors < 5%", None, Statistic::ERRORS, ComparisonOperator::Less, 0.05, true),
+            (" all.errors = 0 ", None, Statistic::ERRORS, ComparisonOperator::Equal, 0.0, false),
             (
                 "get.errors < 1%",
                 Some("get"),
-                ThresholdMetric::Errors,
+                Statistic::ERRORS,
                 ComparisonOperator::Less,
                 0.01,
                 false,
@@ -351,7 +327,7 @@ mod tests {
             (
                 "events.lost <= 3",
                 None,
-                ThresholdMetric::LostEvents,
+                Statistic::LostEvents,
                 ComparisonOperator::AtMost,
                 3.0,
                 false,
@@ -359,24 +335,17 @@ mod tests {
             (
                 "events.lost < 1%",
                 None,
-                ThresholdMetric::LostEventShare,
+                Statistic::LostEventShare,
                 ComparisonOperator::Less,
                 0.01,
                 false,
             ),
-            ("rate > 200/s", None, ThresholdMetric::Rate, ComparisonOperator::More, 200.0, false),
-            (
-                "health == healthy",
-                None,
-                ThresholdMetric::Health,
-                ComparisonOperator::Equal,
-                0.0,
-                false,
-            ),
+            ("rate > 200/s", None, Statistic::Throughput, ComparisonOperator::More, 200.0, false),
+            ("health == healthy", None, Statistic::Health, ComparisonOperator::Equal, 0.0, false),
             (
                 "set.response.max >= 7 µs",
                 Some("set"),
-                ThresholdMetric::Latency(Measure::Response, LatencyStatistic::Max),
+                Statistic::Max,
                 ComparisonOperator::AtLeast,
                 7.0,
                 false,
@@ -385,9 +354,10 @@ mod tests {
             let t = parse_threshold(text, &OPS).unwrap();
             let expected = (text.trim(), op, metric, sign, limit, abort);
             assert_eq!(
-                (t.text.as_str(), t.op.as_deref(), t.metric, t.operator, t.limit, t.abort),
+                (t.text.as_str(), t.op.as_deref(), t.statistic, t.operator, t.limit, t.abort),
                 expected
             );
+            assert!(t.latency_measure().is_none_or(|measure| text.contains(measure.name())));
         }
     }
 

@@ -12,7 +12,7 @@ use super::flow_load::{check_setups_of_flows, refuse_unused_shared_load, validat
 use super::nodes::{validate_nodes, validate_trusted_origins};
 use super::problem::{ProblemCollector, ValidationProblem, redact_problems};
 use super::read_routing::READ_FROM_FIELD;
-use super::threshold::{self, ThresholdMetric};
+use super::threshold;
 use super::{
     ArrivalDistribution, BaseUrl, ChaosRule, ClusterConfig, CountLimit, CountUnit,
     DEFAULT_QUEUE_CAPACITY, KeyValueConfig, LoadConfig, LoadModel, NodeConfig, Plan, SimCluster,
@@ -516,10 +516,9 @@ fn parse_thresholds(
     let mut list = Vec::new();
     for (i, text) in texts.iter().enumerate().filter(|(_, text)| !text.trim().is_empty()) {
         match threshold::parse_threshold(text, &ops) {
-            Ok(Threshold {
-                op: Some(name), metric: ThresholdMetric::Latency(measure, _), ..
-            }) if flows.contains(&name.as_str())
-                && !matches!(measure, Measure::Cluster | Measure::Response) =>
+            Ok(Threshold { op: Some(name), measure, .. })
+                if flows.contains(&name.as_str())
+                    && !matches!(measure, Measure::Cluster | Measure::Response) =>
             {
                 problems.add(
                     &format!("thresholds.{i}"),

@@ -8,7 +8,7 @@ use fwit_chart::figure::ChartError;
 use fwit_chart::line::{Level, LineChart, LineSeries, SeriesStyle};
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::scene::MarkerShape;
-use fwit_plan::plan::threshold::{Threshold, ThresholdMetric, parse_threshold};
+use fwit_plan::plan::threshold::{Threshold, parse_threshold};
 
 use super::value_axis::{extent_of, latency_axis};
 use super::{OptionalChart, some_chart};
@@ -44,7 +44,7 @@ pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart,
         kind: HighlightKind::Shaded,
     });
     let limit = match parse_threshold(&capacity.limit, &[]) {
-        Ok(Threshold { metric: ThresholdMetric::Latency(..), limit, .. }) => Some(Level {
+        Ok(Threshold { statistic, limit, .. }) if statistic.is_latency() => Some(Level {
             value: limit,
             label: format!("limit: {}", capacity.limit),
             is_band: false,

@@ -2,12 +2,12 @@
 
 use fwit_analysis::judgement::Metric;
 use fwit_analysis::judgement::comparison::{Comparison, MetricValue};
-use fwit_analysis::run::columns::ValueUnit;
 use fwit_analysis::run::view::RunView;
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{Curve, CurvePoint, LineChart};
 use fwit_chart::number::AxisQuantity;
+use fwit_quantities::statistic::ValueUnit;
 
 use super::value_axis::{extent_of, latency_axis};
 use super::{OptionalChart, some_chart};

@@ -3,9 +3,9 @@
 
 use fwit_analysis::judgement::by_clients::ChangedClients;
 use fwit_analysis::judgement::{DisplayUnit, JudgedMetric, Metric, Outcome, Scope, Statistic};
-use fwit_analysis::run::columns::ValueUnit;
 use fwit_quantities::ratio::{format_percentage_points, format_ratio_range, format_ratio_short};
 use fwit_quantities::sides::Sides;
+use fwit_quantities::statistic::ValueUnit;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
 use crate::document::TableCell;

@@ -3,6 +3,7 @@
 use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
 use fwit_plan::protocol::StepState;
+use fwit_quantities::statistic::Statistic;
 use fwit_run_file::flows::{FlowResult, FlowStepResult};
 
 use super::stats_table::value_cell;
@@ -14,7 +15,6 @@ use crate::number_format::{format_count_with_noun, format_integer, format_percen
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{describe_flow_load, late_passes_note};
 use crate::run::flows::common_error_status;
-use crate::run::table_cells::StatColumn;
 use crate::tone::ColorTone;
 
 const PERCENTILES: [Percentile; 3] = [Percentile::P50, Percentile::P95, Percentile::P99];
@@ -64,7 +64,7 @@ pub(super) fn flow_blocks(run: &RunView) -> Vec<Block> {
 fn describe_counting(run: &RunView) -> String {
     let mut sentences = Vec::new();
     if has_only_flows(run) {
-        let rate = value_cell(StatColumn::Rate, &run.total, Measure::Cluster).text;
+        let rate = value_cell(Statistic::Throughput, &run.total, Measure::Cluster).text;
         sentences.push(format!(
             "{} in all, {rate}/s successful.",
             format_count_with_noun(run.total.issued, "request")
@@ -106,7 +106,7 @@ fn flow_table(
     // The highest percentile is hidden first.
     for (percentile, hide_priority) in PERCENTILES.into_iter().zip(0..) {
         headers.push(
-            number_column(&StatColumn::Percentile(percentile).heading())
+            number_column(&percentile.statistic().name())
                 .with_unit("ms")
                 .with_hide_priority(hide_priority),
         );
@@ -138,7 +138,7 @@ fn flow_table(
         rows.insert(position.min(rows.len()), cells);
     }
 
-    let rate = value_cell(StatColumn::Rate, passes, Measure::Response).text;
+    let rate = value_cell(Statistic::Throughput, passes, Measure::Response).text;
     let mut total =
         table_row![format!("Completed passes, {rate}/s"), format_integer(flow.completed), "", ""];
     total.extend(time_cells(passes));
@@ -166,8 +166,7 @@ fn format_mean_tries(step: &FlowStepResult) -> Option<String> {
 }
 
 fn time_cells(row: &StatsRow) -> [TableCell; 3] {
-    PERCENTILES
-        .map(|percentile| value_cell(StatColumn::Percentile(percentile), row, Measure::Cluster))
+    PERCENTILES.map(|percentile| value_cell(percentile.statistic(), row, Measure::Cluster))
 }
 
 fn bar_cell(flow: &FlowResult, passed: u64, step: &FlowStepResult) -> TableCell {

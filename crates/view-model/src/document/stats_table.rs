@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use fwit_analysis::run::api::is_api;
-use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow, available_measures};
 use fwit_chart::stacked_bars::{BarPart, StackedBar, StackedBarChart};
 use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::statistic::Statistic;
 use fwit_quantities::units::capitalize;
 
 use super::block::new_section;
@@ -24,6 +24,7 @@ use crate::number_format::format_integer;
 use crate::run::browser::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
 use crate::run::latency_breakdown::{LatencyBreakdownBar, LatencySegment, format_segment_ms};
 use crate::run::table_cells::latency_table_cell;
+use crate::run::table_cells::{TABLE_COLUMNS, column_heading};
 use crate::tone::ColorTone;
 
 /// A hide priority above all those of [`column_header`].
@@ -31,42 +32,50 @@ const HIDDEN_FIRST: u8 = 7;
 /// The lowest hide priority that lets a column be hidden.
 const HIDDEN_LAST: u8 = 1;
 
-pub(super) fn column_header(column: StatColumn) -> ColumnHeader {
+pub(super) fn column_header(column: Statistic) -> ColumnHeader {
     let hide_priority = match column {
-        StatColumn::Count
-        | StatColumn::Percentile(Percentile::P50 | Percentile::P99)
-        | StatColumn::Errors => 0,
-        StatColumn::Max => 1,
-        StatColumn::Percentile(Percentile::P999) => 2,
-        StatColumn::Rate => 3,
-        StatColumn::Percentile(Percentile::P90) => 4,
-        StatColumn::Mean => 5,
-        StatColumn::Percentile(_) | StatColumn::Redirected => 6,
+        Statistic::Successes | Statistic::P50 | Statistic::P99 | Statistic::ERRORS => 0,
+        Statistic::Max => 1,
+        Statistic::P999 => 2,
+        Statistic::Throughput => 3,
+        Statistic::P90 => 4,
+        Statistic::Mean => 5,
+        _ => 6,
     };
     let unit = if column.is_latency() { "ms" } else { "" };
-    ColumnHeader { is_sortable: true, unit, hide_priority, ..number_column(&column.heading()) }
+    ColumnHeader {
+        is_sortable: true,
+        unit,
+        hide_priority,
+        ..number_column(&column_heading(column))
+    }
 }
 
 /// A narrow table keeps the figures that a tool's file has.
-fn column_header_for_run(column: StatColumn, run: &RunView, measure: Measure) -> ColumnHeader {
+fn column_header_for_run(column: Statistic, run: &RunView, measure: Measure) -> ColumnHeader {
     let is_missing =
         |percentile: Percentile| !run.total.latency(measure).has_percentile(percentile);
     let header = column_header(column);
     let hide_priority = match column {
-        StatColumn::Percentile(percentile) if is_missing(percentile) => HIDDEN_FIRST,
-        StatColumn::Percentile(Percentile::P95) if run.file.source.is_some() => HIDDEN_LAST,
+        _ if Percentile::of(column).is_some_and(is_missing) => HIDDEN_FIRST,
+        Statistic::P95 if run.file.source.is_some() => HIDDEN_LAST,
         _ if column.is_latency() && is_missing(Percentile::P99) => HIDDEN_LAST,
         _ => header.hide_priority,
     };
     header.with_hide_priority(hide_priority)
 }
 
-pub(super) fn value_cell(column: StatColumn, row: &StatsRow, measure: Measure) -> TableCell {
+pub(super) fn value_cell(column: Statistic, row: &StatsRow, measure: Measure) -> TableCell {
     let cell = TableCell {
-        value: column.table_value(row, measure),
+        value: match column {
+            Statistic::ERRORS => row.error_count().unless_unknown(row.errors() as f64),
+            Statistic::Throughput => Some(row.rate_per_s),
+            Statistic::Redirected => Some(row.redirected as f64),
+            _ => row.value(column, measure),
+        },
         ..latency_table_cell(column, row, measure).into()
     };
-    if column == StatColumn::Errors && row.errors() > 0 {
+    if column == Statistic::ERRORS && row.errors() > 0 {
         TableCell { tone: ColorTone::Bad, ..cell }
     } else {
         cell
@@ -82,7 +91,7 @@ pub(super) fn latency_table(
     measure: Measure,
 ) -> DocumentTable {
     let header_of = |column| column_header_for_run(column, run, measure);
-    latency_table_with_columns(run, group_by, rows, measure, &StatColumn::ALL, &header_of)
+    latency_table_with_columns(run, group_by, rows, measure, &TABLE_COLUMNS, &header_of)
 }
 
 /// The counts of “not found” and conflicts come before the last column.
@@ -91,11 +100,11 @@ pub(super) fn latency_table_with_columns(
     group_by: &[&str],
     rows: &[StatsRow],
     measure: Measure,
-    columns: &[StatColumn],
-    header_of: &dyn Fn(StatColumn) -> ColumnHeader,
+    columns: &[Statistic],
+    header_of: &dyn Fn(Statistic) -> ColumnHeader,
 ) -> DocumentTable {
     let overhead = browser::run_browser_overhead(run);
-    let value_cell = |column: StatColumn, row: &StatsRow| {
+    let value_cell = |column: Statistic, row: &StatsRow| {
         let mut cell = value_cell(column, row, measure);
         if overhead.is_some_and(|overhead| overhead.is_significant_for_cell(column, row, measure)) {
             cell.text += OVERHEAD_MARK;
@@ -136,7 +145,7 @@ pub(super) fn latency_table_with_columns(
 fn overhead_mark_legend(run: &RunView, rows: &[StatsRow], measure: Measure) -> Option<Block> {
     let overhead = browser::run_browser_overhead(run)?;
     let is_marked = |row: &StatsRow| {
-        StatColumn::ALL.iter().any(|column| overhead.is_significant_for_cell(*column, row, measure))
+        TABLE_COLUMNS.iter().any(|column| overhead.is_significant_for_cell(*column, row, measure))
     };
     rows.iter().chain([&run.total]).any(is_marked).then(|| hint_block(overhead.legend_text()))
 }

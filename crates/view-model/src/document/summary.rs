@@ -9,6 +9,7 @@ use fwit_analysis::run::view::{
     HealthVerdict, Measure, Percentile, PercentileVisibility, RunView, StatsRow,
     percentile_visibility,
 };
+use fwit_quantities::statistic::Statistic;
 use fwit_run_file::warning::WarningKind;
 
 use super::block::note_block;
@@ -26,7 +27,6 @@ use crate::run::checks::{self, SeriousFailure};
 use crate::run::errors::{UnlimitedFailures, advice_for_run};
 use crate::run::facts::run_setup_facts;
 use crate::run::ranking::rank_run_findings;
-use crate::run::table_cells::StatColumn;
 use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict};
 use crate::run::verification::RemainingData;
 use crate::run::{messages, subscribers};
@@ -73,15 +73,15 @@ fn finding_blocks(run: &RunView, verdict: RunVerdict, caveats: &Caveats) -> Vec<
     blocks
 }
 
-const COLUMNS: [StatColumn; 8] = [
-    StatColumn::Count,
-    StatColumn::Rate,
-    StatColumn::Mean,
-    StatColumn::Percentile(Percentile::P50),
-    StatColumn::Percentile(Percentile::P95),
-    StatColumn::Percentile(Percentile::P99),
-    StatColumn::Max,
-    StatColumn::Errors,
+const COLUMNS: [Statistic; 8] = [
+    Statistic::Successes,
+    Statistic::Throughput,
+    Statistic::Mean,
+    Statistic::P50,
+    Statistic::P95,
+    Statistic::P99,
+    Statistic::Max,
+    Statistic::ERRORS,
 ];
 
 /// The figures of a run's summary in the terminal.
@@ -113,11 +113,11 @@ fn figure_blocks(run: &RunView) -> Vec<Block> {
 }
 
 /// A narrow terminal keeps the throughput, the percentiles and the errors.
-fn terminal_header(column: StatColumn) -> ColumnHeader {
+fn terminal_header(column: Statistic) -> ColumnHeader {
     column_header(column).with_hide_priority(match column {
-        StatColumn::Mean => 3,
-        StatColumn::Count => 2,
-        StatColumn::Max => 1,
+        Statistic::Mean => 3,
+        Statistic::Successes => 2,
+        Statistic::Max => 1,
         _ => 0,
     })
 }

@@ -14,6 +14,7 @@ use fwit_analysis::run::view::{
 use fwit_plan::plan::ReadRouting;
 use fwit_plan::plan::name::test_name;
 use fwit_plan::plan::serialization::PlanFile;
+use fwit_quantities::statistic::Statistic;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::labels::{EditTimes, UserLabels};
 use fwit_run_file::membership::{SweepMembership, TestMembership};
@@ -144,6 +145,28 @@ pub struct LibraryCard {
 }
 
 impl LibraryCard {
+    /// Of all requests. `None` if cards have no such figure, or the run lacks the samples.
+    pub(crate) fn value_of(&self, statistic: Statistic) -> Option<f64> {
+        let has_requests = self.rate_per_s > 0.0 || self.errors > 0;
+        match statistic {
+            Statistic::Throughput => (self.measured_s > 0.0).then_some(self.rate_per_s),
+            Statistic::Capacity => self.figures.rate_per_s().filter(|_| self.is_capacity_search),
+            Statistic::P50 => self.p50_us.map(|us| us as f64),
+            Statistic::P95 => self.p95_us.map(|us| us as f64),
+            Statistic::P99 => self.p99_us.map(|us| us as f64),
+            Statistic::ERRORS => {
+                self.error_count().unless_unknown(self.error_share).filter(|_| has_requests)
+            }
+            _ => None,
+        }
+    }
+
+    /// The ends of the 95 % confidence interval, if the card has one.
+    pub(crate) fn interval_of(&self, statistic: Statistic) -> Option<[f64; 2]> {
+        let order = [Statistic::Throughput, Statistic::P50, Statistic::P95, Statistic::P99];
+        self.intervals[order.iter().position(|known| *known == statistic)?]
+    }
+
     /// The tool that the run was imported from. The stored format has an empty text for fwit's own.
     pub(super) fn imported_from(&self) -> Option<&str> {
         (!self.tool.is_empty()).then_some(self.tool.as_str())

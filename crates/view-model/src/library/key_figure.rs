@@ -1,5 +1,6 @@
 //! The one figure that the list shows of a test's runs, and its small trend.
 
+use fwit_quantities::statistic::Statistic;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use maud::html;
 
@@ -9,70 +10,62 @@ use super::test_runs::MAX_RECENT_RUNS;
 use crate::number_format::format_percent;
 use crate::run::capacity::format_sustained_rate;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KeyFigure {
-    FailedPasses,
-    Errors,
-    Capacity,
-    TimePerPass,
-    Latency,
-    Throughput,
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct KeyFigure {
+    statistic: Statistic,
+    /// Whether it is of a flow's passes, and not of requests.
+    is_of_passes: bool,
 }
 
 impl KeyFigure {
     /// What the list is sorted by, or else what matters most in the latest run.
     pub fn choose(latest: &LibraryCard, sorted_by: LibrarySortColumn) -> KeyFigure {
-        match sorted_by {
-            LibrarySortColumn::Rate => Self::Throughput,
-            LibrarySortColumn::P50 => Self::Latency,
-            LibrarySortColumn::Errors => Self::Errors,
-            _ if latest.is_capacity_search => Self::Capacity,
-            _ if latest.failed_pass_share > Some(0.0) => Self::FailedPasses,
-            _ if latest.errors > 0 => Self::Errors,
-            _ if latest.pass_us.is_some() => Self::TimePerPass,
+        let (statistic, is_of_passes) = match sorted_by {
+            LibrarySortColumn::Rate => (Statistic::Throughput, false),
+            LibrarySortColumn::P50 => (Statistic::P50, false),
+            LibrarySortColumn::Errors => (Statistic::ERRORS, false),
+            _ if latest.is_capacity_search => (Statistic::Capacity, false),
+            _ if latest.failed_pass_share > Some(0.0) => (Statistic::ERRORS, true),
+            _ if latest.errors > 0 => (Statistic::ERRORS, false),
+            _ if latest.pass_us.is_some() => (Statistic::P50, true),
             // The median of a cluster's clients may blend their groups.
-            _ if latest.p50_us.is_some() && latest.nodes <= 1 => Self::Latency,
-            _ => Self::Throughput,
-        }
+            _ if latest.p50_us.is_some() && latest.nodes <= 1 => (Statistic::P50, false),
+            _ => (Statistic::Throughput, false),
+        };
+        KeyFigure { statistic, is_of_passes }
     }
 
-    pub fn label(self) -> &'static str {
-        match self {
-            Self::FailedPasses => "failed passes",
-            Self::Errors => "errors",
-            Self::Capacity => "capacity",
-            Self::TimePerPass => "per pass, p50",
-            Self::Latency => "latency, p50",
-            Self::Throughput => "throughput",
+    pub fn label(self) -> String {
+        let name = self.statistic.name();
+        match (self.statistic.is_latency(), self.is_of_passes) {
+            (true, true) => format!("per pass, {name}"),
+            (true, false) => format!("latency, {name}"),
+            (false, true) => "failed passes".into(),
+            (false, false) => name,
         }
     }
 
     fn value(self, card: &LibraryCard) -> Option<f64> {
-        match self {
+        match self.statistic {
             _ if card.kind != LibraryCardKind::Run => None,
-            Self::FailedPasses => card.failed_pass_share,
-            Self::Errors => card.error_count().unless_unknown(card.error_share),
-            Self::Capacity => card.figures.rate_per_s().filter(|_| card.is_capacity_search),
-            Self::TimePerPass => card.pass_us.map(|us| us as f64),
-            Self::Latency => card.p50_us.map(|us| us as f64),
-            Self::Throughput => (card.measured_s > 0.0).then_some(card.rate_per_s),
+            statistic if !self.is_of_passes => card.value_of(statistic),
+            Statistic::ERRORS => card.failed_pass_share,
+            _ => card.pass_us.map(|us| us as f64),
         }
     }
 
     pub fn format(self, card: &LibraryCard) -> Option<String> {
         let value = self.value(card)?;
-        Some(match self {
-            Self::FailedPasses | Self::Errors => card.error_count().qualify(format_percent(value)),
-            Self::TimePerPass | Self::Latency => Micros(value as u64).to_string(),
-            Self::Capacity => format!("{}/s", format_sustained_rate(value)),
-            Self::Throughput => {
-                format!("{}/s", format_three_significant_digits(value))
-            }
+        Some(match self.statistic {
+            Statistic::ERRORS => card.error_count().qualify(format_percent(value)),
+            Statistic::Capacity => format!("{}/s", format_sustained_rate(value)),
+            Statistic::Throughput => format!("{}/s", format_three_significant_digits(value)),
+            _ => Micros(value as u64).to_string(),
         })
     }
 
     pub fn shows_failures(self, card: &LibraryCard) -> bool {
-        matches!(self, Self::FailedPasses | Self::Errors) && self.value(card) > Some(0.0)
+        self.statistic == Statistic::ERRORS && self.value(card) > Some(0.0)
     }
 
     /// An SVG image, with 0 at its bottom. Empty with fewer than two values. `runs` are oldest first.

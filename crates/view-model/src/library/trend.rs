@@ -10,10 +10,9 @@ use fwit_analysis::grouping::settings::is_generated_field;
 use fwit_analysis::judgement::series::{
     JudgedStep, MIN_SERIES_LENGTH, RunSetup, judge_steps, split_into_series,
 };
-use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome, ResponseClass, Scope, Statistic};
-use fwit_analysis::run::columns::ValueUnit;
+use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome, Scope, Statistic};
 use fwit_analysis::run::compare::diff_plan_json;
-use fwit_analysis::run::view::{Measure, Percentile, RunView};
+use fwit_analysis::run::view::{Measure, RunView};
 use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
@@ -22,6 +21,7 @@ use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 use fwit_plan::plan::fields::{field_label, format_field_value};
 use fwit_plan::plan::serialization::PlanFile;
+use fwit_quantities::statistic::ValueUnit;
 
 use super::card::{LibraryCard, LibraryCardKind};
 use crate::charts::value_axis::{extent_of, latency_axis};
@@ -106,12 +106,12 @@ impl TrendRun {
     /// `None` if cards lack the metric, or the run is left out.
     pub(crate) fn value_of(&self, metric: &Metric) -> Option<f64> {
         let card = self.left_out.is_none().then_some(&self.card)?;
-        match (CardMetric::from_metric(metric), metric.statistic) {
-            (Some(of_card), _) => of_card.value_in(card),
-            (None, Statistic::Percentile(_)) if metric.operation().is_some() => {
+        match metric.statistic {
+            statistic if metric.scope == Scope::All => card.value_of(statistic),
+            Statistic::Percentile(_) if metric.operation().is_some() => {
                 card.figures.value_of(metric)
             }
-            (None, _) => None,
+            _ => None,
         }
     }
 
@@ -366,7 +366,8 @@ impl RunTrend {
         for &index in test {
             let run = &self.runs[index];
             y[index] = run.value_of(metric).unwrap_or(f64::NAN);
-            let interval = CardMetric::from_metric(metric).and_then(|it| it.interval_in(&run.card));
+            let interval =
+                run.card.interval_of(metric.statistic).filter(|_| metric.scope == Scope::All);
             [low[index], high[index]] = interval.unwrap_or([f64::NAN; 2]);
         }
         let band = low.iter().any(|end| end.is_finite()).then(|| [low.into(), high.into()]);
@@ -440,59 +441,6 @@ fn endpoint_labels(runs: &[TrendRun], steps: &[JudgedStep]) -> EndpointLabels {
         texts.filter_map(|text| fwit_plan::json::parse_json::<PlanFile>(text.as_bytes()).ok());
     let plans = Vec::from_iter(plans.filter(|plan| !plan.has_leader()));
     EndpointLabels::from_plans(&Vec::from_iter(&plans))
-}
-
-/// The metrics that a card has.
-#[derive(Clone, Copy)]
-enum CardMetric {
-    Throughput,
-    P50,
-    P95,
-    P99,
-    ErrorShare,
-}
-
-impl CardMetric {
-    fn from_metric(metric: &Metric) -> Option<CardMetric> {
-        match metric.statistic {
-            _ if metric.scope != Scope::All => None,
-            Statistic::Throughput => Some(CardMetric::Throughput),
-            Statistic::Share(ResponseClass::Errors) => Some(CardMetric::ErrorShare),
-            Statistic::Percentile(quantile) => match Percentile::from_quantile(quantile)? {
-                Percentile::P50 => Some(CardMetric::P50),
-                Percentile::P95 => Some(CardMetric::P95),
-                Percentile::P99 => Some(CardMetric::P99),
-                _ => None,
-            },
-            _ => None,
-        }
-    }
-
-    /// `None` if the run lacks the samples.
-    fn value_in(self, card: &LibraryCard) -> Option<f64> {
-        let has_requests = card.rate_per_s > 0.0 || card.errors > 0;
-        match self {
-            CardMetric::Throughput => Some(card.rate_per_s),
-            CardMetric::P50 => card.p50_us.map(|us| us as f64),
-            CardMetric::P95 => card.p95_us.map(|us| us as f64),
-            CardMetric::P99 => card.p99_us.map(|us| us as f64),
-            CardMetric::ErrorShare => {
-                card.error_count().unless_unknown(card.error_share).filter(|_| has_requests)
-            }
-        }
-    }
-
-    /// The ends of the 95 % confidence interval, if the card has one.
-    fn interval_in(self, card: &LibraryCard) -> Option<[f64; 2]> {
-        let [rate, p50, p95, p99] = card.intervals;
-        match self {
-            CardMetric::Throughput => rate,
-            CardMetric::P50 => p50,
-            CardMetric::P95 => p95,
-            CardMetric::P99 => p99,
-            CardMetric::ErrorShare => None,
-        }
-    }
 }
 
 pub(crate) fn summarize_changes(changes: &[String]) -> String {

@@ -7,11 +7,11 @@ use fwit_analysis::run::view::{
 };
 use fwit_plan::plan::split::PartKind;
 use fwit_plan::plan::{LoadModel, Plan, validate_plan};
+use fwit_quantities::statistic::Statistic;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::warning::WarningKind;
 
-use super::table_cells::StatColumn;
 use crate::latency_format::{FormattedValue, percentile_cell};
 use crate::number_format::format_integer;
 
@@ -52,11 +52,11 @@ impl BrowserOverhead {
     /// browser overhead to matter.
     pub fn is_significant_for_cell(
         self,
-        column: StatColumn,
+        column: Statistic,
         row: &StatsRow,
         measure: Measure,
     ) -> bool {
-        let StatColumn::Percentile(percentile) = column else { return false };
+        let Some(percentile) = Percentile::of(column) else { return false };
         let summary = row.latency(measure);
         let p = percentile.quantile();
         let value = summary.at_us[percentile];
@@ -352,8 +352,9 @@ pub(crate) fn browser_table_notes(view: &RunView) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use crate::run::table_cells::TABLE_COLUMNS;
     use fwit_analysis::run::sample::sample_run_view;
-    use fwit_analysis::run::view::{Percentile, RunEndReason, TimeSourceCounts};
+    use fwit_analysis::run::view::{RunEndReason, TimeSourceCounts};
     use fwit_plan::plan::serialization::to_plan_file;
     use fwit_plan::plan::{LoadModel, Plan, preset_plan};
     use fwit_run_file::warning::{WarningKind, WarningLevel};
@@ -411,17 +412,16 @@ mod tests {
         let overhead = run_browser_overhead(&run).unwrap();
         // 4, 8, 9, 20 and 50 ms, against 9 ms.
         let marks = |measure| {
-            StatColumn::ALL
+            TABLE_COLUMNS
                 .map(|column| overhead.is_significant_for_cell(column, &run.total, measure))
         };
-        let marked =
-            [StatColumn::Percentile(Percentile::P50), StatColumn::Percentile(Percentile::P90)];
-        assert_eq!(marks(Measure::Service), StatColumn::ALL.map(|c| marked.contains(&c)));
+        let marked = [Statistic::P50, Statistic::P90];
+        assert_eq!(marks(Measure::Service), TABLE_COLUMNS.map(|c| marked.contains(&c)));
         assert_eq!(marks(Measure::Cluster), marks(Measure::Service));
         // Wait time does not include the browser overhead, and hidden values are not marked.
         assert!(!marks(Measure::Wait).contains(&true));
         let empty = StatsRow::default();
-        assert!(!StatColumn::ALL.iter().any(|c| overhead.is_significant_for_cell(
+        assert!(!TABLE_COLUMNS.iter().any(|c| overhead.is_significant_for_cell(
             *c,
             &empty,
             Measure::Service

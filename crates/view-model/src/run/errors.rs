@@ -2,7 +2,8 @@
 
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{ErrorGroup, RunFile, RunView, StatsRow};
-use fwit_plan::plan::threshold::{Threshold, ThresholdMetric, parse_threshold};
+use fwit_plan::plan::threshold::{Threshold, parse_threshold};
+use fwit_quantities::statistic::Statistic;
 
 use crate::number_format::format_percent;
 
@@ -80,7 +81,7 @@ fn list_error_limits(run: &RunView) -> Vec<ErrorLimit> {
     let rows = run.by_op.iter().chain(&run.flows);
     let names = Vec::from_iter(rows.filter_map(|row| row.op.as_deref()));
     let limit_of = |text: &str| match parse_threshold(text, &names) {
-        Ok(Threshold { metric: ThresholdMetric::Errors, op, .. }) => {
+        Ok(Threshold { statistic: Statistic::ERRORS, op, .. }) => {
             Some(op.map_or(ErrorLimit::AllRequests, ErrorLimit::Named))
         }
         Ok(_) => None,

@@ -1,37 +1,58 @@
 //! Formats a run's statistics for the cells of tables.
 
-pub use fwit_analysis::run::columns::StatColumn;
-use fwit_analysis::run::view::{Measure, PercentileVisibility, StatsRow};
+use fwit_analysis::run::view::{Measure, Percentile, PercentileVisibility, StatsRow};
 use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::statistic::Statistic;
 use fwit_quantities::units::format_three_significant_digits;
 
 use crate::latency_format::{FormattedValue, format_max, format_mean, percentile_cell};
 use crate::number_format;
 
-pub fn latency_table_cell(column: StatColumn, row: &StatsRow, measure: Measure) -> FormattedValue {
+/// The columns of a full table, in order.
+pub const TABLE_COLUMNS: [Statistic; 11] = [
+    Statistic::Successes,
+    Statistic::Throughput,
+    Statistic::Mean,
+    Statistic::P50,
+    Statistic::P90,
+    Statistic::P95,
+    Statistic::P99,
+    Statistic::P999,
+    Statistic::Max,
+    Statistic::ERRORS,
+    Statistic::Redirected,
+];
+
+pub fn column_heading(column: Statistic) -> String {
+    if column == Statistic::Throughput { "per second".into() } else { column.name() }
+}
+
+/// Errors and redirects are shown as counts.
+pub fn latency_table_cell(column: Statistic, row: &StatsRow, measure: Measure) -> FormattedValue {
     let summary = row.latency(measure);
     match column {
-        StatColumn::Count => {
+        Statistic::Successes => {
             FormattedValue::without_caveat(number_format::format_integer(row.successes()))
         }
         // Files of other tools may lack the duration of the run.
-        StatColumn::Rate if row.rate_per_s == 0.0 && row.completed > 0 => {
+        Statistic::Throughput if row.rate_per_s == 0.0 && row.completed > 0 => {
             FormattedValue::without_caveat("–".into())
         }
-        StatColumn::Rate => {
+        Statistic::Throughput => {
             FormattedValue::without_caveat(format_three_significant_digits(row.rate_per_s))
         }
-        StatColumn::Mean => FormattedValue::without_caveat(format_mean(summary)),
-        StatColumn::Percentile(p) => percentile_cell(summary, p),
-        StatColumn::Max => FormattedValue::without_caveat(format_max(summary)),
-        StatColumn::Errors => {
+        Statistic::Mean => FormattedValue::without_caveat(format_mean(summary)),
+        _ if let Some(percentile) = Percentile::of(column) => percentile_cell(summary, percentile),
+        Statistic::Max => FormattedValue::without_caveat(format_max(summary)),
+        Statistic::ERRORS => {
             let text = row.error_count().qualify(number_format::format_integer(row.errors()));
             let caveat = (row.errors() > 0).then(|| format_error_summary(row));
             FormattedValue { text, visibility: PercentileVisibility::Full, caveat }
         }
-        StatColumn::Redirected => {
+        Statistic::Redirected => {
             FormattedValue::without_caveat(number_format::format_integer(row.redirected))
         }
+        _ => FormattedValue::without_caveat("–".into()),
     }
 }
 
@@ -67,12 +88,12 @@ mod tests {
     #[test]
     fn error_cell_lists_outcomes() {
         let cell = latency_table_cell(
-            StatColumn::Errors,
+            Statistic::ERRORS,
             &row_with_two_timeouts("get", 98, 1),
             Measure::Cluster,
         );
         assert_eq!(cell.text, "2");
         assert_eq!(cell.caveat.unwrap(), "2.00\u{202f}%: timeout 2");
-        assert_eq!(StatColumn::ALL.iter().filter(|c| c.is_latency()).count(), 7);
+        assert_eq!(TABLE_COLUMNS.iter().filter(|c| c.is_latency()).count(), 7);
     }
 }

@@ -6,7 +6,7 @@
 //! concerned. The confidence intervals do not cover what changed between the runs (time of day,
 //! other load). If client-side delay could explain the whole regression, the rule is not checked.
 
-use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric, parse_operation_and_metric};
+use fwit_plan::plan::threshold::{NamedMetric, parse_operation_and_metric};
 use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_quantities::sample::Measure;
 use fwit_quantities::sides::Sides;
@@ -275,7 +275,7 @@ impl MetricPerSection {
 /// The ratio that tables and comparisons show.
 fn displayed_ratio(rule: &BaselineRule, runs: Sides<&RunView>) -> Option<f64> {
     let value = |run: &RunView| {
-        rule.metric.column()?.table_value(run.row(rule.metric.operation())?, rule.measure)
+        run.row(rule.metric.operation())?.value(rule.metric.statistic, rule.measure)
     };
     let Sides { baseline, candidate } = runs.map(value).transpose()?;
     (baseline > 0.0 && candidate > 0.0).then_some(candidate / baseline)
@@ -294,36 +294,29 @@ pub fn parse_baseline_rule(text: &str, ops: &[&str]) -> Result<BaselineRule, Str
     };
     let (subject, change) = text.split_at(metric_start + sign_offset);
     let subject = subject.trim();
-    let (op, metric) =
+    let NamedMetric { op, statistic, measure } =
         parse_operation_and_metric(subject, ops).map_err(|(_, reason)| error(&reason))?;
-    let (statistic, measure) = to_statistic(metric).map_err(error)?;
+    check_rule_metric(statistic, measure).map_err(error)?;
     let metric = Metric::new(statistic, Scope::of_operation(op.as_deref()));
     let limit = parse_limit(subject, &metric, change).map_err(|reason| error(&reason))?;
     Ok(BaselineRule { text: text.into(), metric, measure, limit })
 }
 
 /// The error says why no rule can apply to the metric, and what to write instead.
-fn to_statistic(metric: ThresholdMetric) -> Result<(Statistic, Measure), &'static str> {
-    match metric {
-        ThresholdMetric::Rate => Ok((Statistic::Throughput, Measure::Cluster)),
-        ThresholdMetric::Latency(Measure::Wait, _) => {
+fn check_rule_metric(statistic: Statistic, measure: Measure) -> Result<(), &'static str> {
+    match statistic {
+        _ if measure == Measure::Wait => {
             Err("wait times are not recorded per second: choose cluster or response")
         }
-        ThresholdMetric::Latency(measure, LatencyStatistic::Percentile(p)) => {
-            Ok((Statistic::Percentile(p), measure))
-        }
-        ThresholdMetric::Latency(..) => {
-            Err("a mean and a maximum have no confidence interval: choose a percentile")
-        }
-        ThresholdMetric::Errors => {
+        Statistic::Throughput | Statistic::Percentile(_) => Ok(()),
+        Statistic::ERRORS => {
             Err("errors need no baseline: write a threshold into the plan, such as “errors < 1%”")
         }
-        ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => {
-            Err("write a threshold into the plan, such as “events.lost = 0”")
-        }
-        ThresholdMetric::Spread => Err("write a threshold into the plan, such as “spread < 1.5”"),
-        ThresholdMetric::Outage => Err("write a threshold into the plan, such as “outage < 2s”"),
-        ThresholdMetric::Health => Err("health has no confidence interval: write a threshold"),
+        Statistic::LostEvents => Err("write a threshold into the plan, such as “events.lost = 0”"),
+        Statistic::Spread => Err("write a threshold into the plan, such as “spread < 1.5”"),
+        Statistic::OUTAGE => Err("write a threshold into the plan, such as “outage < 2s”"),
+        Statistic::Health => Err("health has no confidence interval: write a threshold"),
+        _ => Err("a mean and a maximum have no confidence interval: choose a percentile"),
     }
 }
 

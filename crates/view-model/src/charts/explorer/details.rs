@@ -3,7 +3,6 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use fwit_analysis::run::columns::percentile_name;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartTable;
 use fwit_chart::number::{AxisQuantity, format_change};
@@ -13,6 +12,7 @@ use fwit_chart::readout::LegendSymbol;
 use fwit_chart::scene::MarkerShape;
 use fwit_chart::tooltip::{SeriesKey, Tooltip, TooltipCell, TooltipRow};
 use fwit_quantities::sides::Sides;
+use fwit_quantities::statistic::percentile_name;
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 
 use super::{

@@ -4,8 +4,7 @@ use fwit_analysis::grouping::{Grouping, RunApart, without_common_words};
 use fwit_analysis::judgement::series::find_series;
 use fwit_analysis::judgement::standings::Standings;
 use fwit_analysis::judgement::{FaultFigure, Metric, Scope, Statistic, Subject};
-use fwit_analysis::run::columns::StatColumn;
-use fwit_analysis::run::view::{Measure, Percentile, RunView};
+use fwit_analysis::run::view::{Measure, RunView};
 
 use super::client_groups::{split_by_clients, stale_reads_row};
 use super::metrics::{board_metrics, tails_of};
@@ -293,7 +292,7 @@ fn runs_table(label: &str, runs: &[RunApart], measure: Measure) -> DocumentTable
         vec![ColumnHeader { is_never_cut: true, ..text_column("Run") }, number_column("load")];
     headers.push(sortable(number_column("per second")));
     for column in &latencies {
-        headers.push(sortable(number_column(&column.heading()).with_unit("ms")));
+        headers.push(sortable(number_column(&column.name()).with_unit("ms")));
     }
     headers.extend([sortable(number_column("errors")), number_column("checks")]);
 
@@ -302,25 +301,23 @@ fn runs_table(label: &str, runs: &[RunApart], measure: Measure) -> DocumentTable
 }
 
 /// The median and the tail that most runs have. The mean is added if a run has only that.
-fn latency_columns(runs: &[RunApart], measure: Measure) -> Vec<StatColumn> {
-    let [median, p95, p99] =
-        [Percentile::P50, Percentile::P95, Percentile::P99].map(StatColumn::Percentile);
-    let has =
-        |run: &RunApart, column: StatColumn| column.table_value(&run.total, measure).is_some();
-    let count_with = |column: StatColumn| runs.iter().filter(|run| has(run, column)).count();
+fn latency_columns(runs: &[RunApart], measure: Measure) -> Vec<Statistic> {
+    let [median, p95, p99] = [Statistic::P50, Statistic::P95, Statistic::P99];
+    let has = |run: &RunApart, column: Statistic| run.total.value(column, measure).is_some();
+    let count_with = |column: Statistic| runs.iter().filter(|run| has(run, column)).count();
     let tail = if count_with(p99) >= count_with(p95) { p99 } else { p95 };
-    if runs.iter().any(|run| has(run, StatColumn::Mean) && !has(run, median)) {
-        vec![StatColumn::Mean, median, tail]
+    if runs.iter().any(|run| has(run, Statistic::Mean) && !has(run, median)) {
+        vec![Statistic::Mean, median, tail]
     } else {
         vec![median, tail]
     }
 }
 
-fn run_row(run: &RunApart, latencies: &[StatColumn], measure: Measure) -> Vec<TableCell> {
+fn run_row(run: &RunApart, latencies: &[Statistic], measure: Measure) -> Vec<TableCell> {
     let mut cells = vec![
         TableCell::heading(&run.label, RowKind::Plain),
         run.load.clone().into(),
-        value_cell(StatColumn::Rate, &run.total, measure),
+        value_cell(Statistic::Throughput, &run.total, measure),
     ];
     // Without a success, a tool's latencies are those of its errors, or zeros.
     let has_latencies = run.total.successes() > 0;

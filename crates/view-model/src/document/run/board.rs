@@ -6,6 +6,7 @@ use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::flows::leading_flow;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_chart::line::Level;
+use fwit_quantities::statistic::Statistic;
 use fwit_quantities::units::Micros;
 
 use super::ShownRun;
@@ -20,7 +21,7 @@ use crate::latency_format::{format_max, format_mean};
 use crate::number_format::{format_count_with_noun, format_integer};
 use crate::run::latency_choice::{best_tail, has_reads_and_writes};
 use crate::run::nodes::{NodeStatusList, list_node_statuses};
-use crate::run::table_cells::{StatColumn, latency_table_cell};
+use crate::run::table_cells::latency_table_cell;
 use crate::run::verdict::run_verdict;
 use crate::tone::ColorTone;
 
@@ -174,7 +175,7 @@ fn with_group_medians(tile: MetricTile, shown: &ShownRun, requests: Requests) ->
 }
 
 fn rate_tiles(shown: &ShownRun) -> Vec<MetricTile> {
-    let rate = latency_table_cell(StatColumn::Rate, &shown.selected.total, shown.measure).text;
+    let rate = latency_table_cell(Statistic::Throughput, &shown.selected.total, shown.measure).text;
     vec![MetricTile::new("Throughput", "", rate, "/s"), errors_tile(shown.selected)]
 }
 

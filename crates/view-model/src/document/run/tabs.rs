@@ -8,6 +8,7 @@ use fwit_analysis::run::view::{
 };
 use fwit_plan::plan::BaseUrl;
 use fwit_quantities::ratio::format_ratio_short;
+use fwit_quantities::statistic::Statistic;
 use fwit_quantities::units::format_three_significant_digits;
 
 use super::board::node_status_blocks;
@@ -46,7 +47,7 @@ use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{Fact, FactKind, run_setup_facts};
 use crate::run::faults::describe_marked_disturbances;
 use crate::run::latency_choice::{best_tail, has_reads_and_writes};
-use crate::run::table_cells::StatColumn;
+use crate::run::table_cells::column_heading;
 use crate::run::time_origin::time_origin_s;
 use crate::run::{latency_breakdown, messages, server_metrics};
 use crate::statistical_methods;
@@ -377,8 +378,8 @@ pub(super) fn operations_table(shown: &ShownRun) -> DocumentTable {
     }
 
     let mut headers = vec![text_column(if is_api(whole) { "Endpoint" } else { "Operation" })];
-    let known_tail = best_tail(&[whole.total.latency(measure)]).map(StatColumn::Percentile);
-    let tail = known_tail.filter(|tail| columns.contains(tail)).unwrap_or(StatColumn::Max);
+    let known_tail = best_tail(&[whole.total.latency(measure)]).map(Percentile::statistic);
+    let tail = known_tail.filter(|tail| columns.contains(tail)).unwrap_or(Statistic::Max);
     headers.extend(columns.iter().map(|column| column_header(*column, percentile, tail)));
     let total = (selected.by_op.len() != 1).then(|| line("All".into(), &selected.total));
     DocumentTable { total, ..DocumentTable::new("Operations", headers, rows) }
@@ -401,24 +402,24 @@ fn sum_rows(rows: &[&StatsRow], latency: &LatencySummary) -> StatsRow {
 }
 
 /// The whole run decides which columns there are, so that a filter moves none.
-fn list_columns(shown: &ShownRun) -> Vec<StatColumn> {
+fn list_columns(shown: &ShownRun) -> Vec<Statistic> {
     let total = &shown.whole.total;
     let latency = total.latency(shown.measure);
-    let mut columns = vec![StatColumn::Rate];
+    let mut columns = vec![Statistic::Throughput];
     if latency.count_including_censored() > 0 || total.successes() > 0 {
         columns.extend(latency_columns(latency, shown.percentile));
     }
     if !total.error_count().is_zero() {
-        columns.push(StatColumn::Errors);
+        columns.push(Statistic::ERRORS);
     }
     columns
 }
 
 /// Other tools' files may lack some statistics, which the nearest ones then replace.
-fn latency_columns(latency: &LatencySummary, chosen: Percentile) -> Vec<StatColumn> {
+fn latency_columns(latency: &LatencySummary, chosen: Percentile) -> Vec<Statistic> {
     let mut columns = Vec::new();
     if !latency.has_percentile(chosen) && latency.has_mean() {
-        columns.push(StatColumn::Mean);
+        columns.push(Statistic::Mean);
     }
     for percentile in Percentile::ALL {
         let replaces_p95 =
@@ -426,25 +427,24 @@ fn latency_columns(latency: &LatencySummary, chosen: Percentile) -> Vec<StatColu
         let is_wanted =
             MAIN_PERCENTILES.contains(&percentile) || replaces_p95 || percentile == chosen;
         if is_wanted && latency.has_percentile(percentile) {
-            columns.push(StatColumn::Percentile(percentile));
+            columns.push(percentile.statistic());
         }
     }
     if latency.has_max() {
-        columns.push(StatColumn::Max);
+        columns.push(Statistic::Max);
     }
     columns
 }
 
 /// A phone has room for one `tail` besides the median and the chosen percentile.
-fn column_header(column: StatColumn, chosen: Percentile, tail: StatColumn) -> ColumnHeader {
+fn column_header(column: Statistic, chosen: Percentile, tail: Statistic) -> ColumnHeader {
     let is_spare = match column {
         _ if column == tail => false,
-        StatColumn::Max => true,
-        StatColumn::Percentile(percentile) => ![Percentile::P50, chosen].contains(&percentile),
+        Statistic::Max => true,
+        Statistic::Percentile(_) => ![Statistic::P50, chosen.statistic()].contains(&column),
         _ => false,
     };
-    let name = if column == StatColumn::Rate { "per second".into() } else { column.heading() };
-    number_column(&name)
+    number_column(&column_heading(column))
         .with_unit(if column.is_latency() { "ms" } else { "" })
         .with_hide_priority(is_spare.into())
 }
