@@ -1,7 +1,7 @@
 //! Decides what results show, by one policy for all comparisons.
 //!
 //! Estimators differ: single runs and repeats ([`comparison`]), pairs of periods
-//! (`experiment`), a series ([`series`]) and rules against a baseline. They supply only values and
+//! (`experiment`), a series ([`series`]), stages and faults ([`phases`]) and rules against a baseline. They supply only values and
 //! confidence intervals. [`EvidenceBuilder`] asks them for the metrics that `metric_choice` lists,
 //! and attaches the objections. Only [`judge`] constructs a [`Verdict`], and nothing changes it
 //! afterwards. A [`comparison::Comparison`] holds the values and the verdicts, whatever their evidence.
@@ -20,6 +20,7 @@ pub mod health;
 mod judge;
 mod metric;
 pub(crate) mod metric_choice;
+pub mod phases;
 mod profile;
 pub mod sentence;
 pub mod series;

@@ -38,6 +38,7 @@ pub mod settings;
 mod shared_scope;
 pub mod silent_nodes;
 pub mod single_runs_json;
+mod stage_analysis;
 pub mod stages;
 pub mod struggling_clients;
 pub mod summary;

@@ -25,6 +25,8 @@ pub enum Percentile {
 
 impl Percentile {
     pub const ALL: [Percentile; 5] = [Self::P50, Self::P90, Self::P95, Self::P99, Self::P999];
+    /// The tail is the first of these that has enough samples.
+    pub const TAILS: [Percentile; 3] = [Self::P99, Self::P95, Self::P90];
 
     /// Returns `None` for a quantile that is not in [`PERCENTILES`].
     pub fn from_quantile(quantile: f64) -> Option<Percentile> {

@@ -53,6 +53,9 @@ pub enum Basis {
     PooledPairs { is_different: bool },
     /// A series has stepped to a new level.
     Step,
+    /// Whether each section of one phase is beyond each of the other. Without sections, whether the
+    /// bounds of the whole phases are far apart.
+    Phases { are_apart: bool },
 }
 
 /// Why a change may say nothing about the system.

@@ -446,6 +446,7 @@ impl Estimate {
     pub fn certainty(&self) -> Certainty {
         let is_beyond_noise = match (self.basis, self.interval) {
             (Basis::Step, _) => true,
+            (Basis::Phases { are_apart }, _) => are_apart,
             (Basis::PooledPairs { is_different }, _) => is_different,
             (Basis::Pairs { .. }, _) if self.is_surely_large() => true,
             (Basis::Pairs { is_different: true, p_among_experiments, .. }, _) => {
@@ -488,7 +489,7 @@ impl Estimate {
         let has_changed = match (self.certainty(), self.basis) {
             // The noise within runs does not cover drift between them, and a series is searched
             // for steps in many metrics.
-            (Certainty::BeyondNoise, Basis::SingleRuns | Basis::Step) => {
+            (Certainty::BeyondNoise, Basis::SingleRuns | Basis::Step | Basis::Phases { .. }) => {
                 self.size() >= libm::log(limit)
             }
             (Certainty::BeyondNoise, _) => true,

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::failures::{are_most_requests, has_mostly_failed};
 use super::statistic::{BetterDirection, FaultFigure, Scope, Statistic, ValueLimit, ValueUnit};
 use crate::run::client_groups::{ClientGroup, ClientGroups, Requests, Spread};
-use crate::run::fault_phases::{FaultPhases, PhaseFigure};
+use crate::run::fault_phases::FaultPhases;
 use crate::run::view::{
     CapacityFinding, Measure, OperationKind, Percentile, PercentileVisibility, RunFile, RunView,
     StatsRow,
@@ -350,7 +350,7 @@ fn fault_value(run: &RunView, figure: FaultFigure) -> Option<RunValue> {
             timeout_us.max(run.total.cluster.max_us as f64)
         }
         FaultFigure::ThroughputAfter => {
-            fault.after.as_ref()?.total.value(PhaseFigure::Throughput)?.value
+            fault.after.as_ref()?.total.value(Statistic::Throughput, Measure::Cluster, None)?.value
         }
     };
     Some(RunValue::new(value, ValueLimit::Exact))

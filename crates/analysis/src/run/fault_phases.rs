@@ -3,6 +3,7 @@
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::Measure;
+use fwit_quantities::statistic::Statistic;
 use fwit_run_file::flows::FlowResult;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::percentiles::{Percentile, PercentileVisibility, percentile_visibility};
@@ -16,7 +17,6 @@ use super::outages::{Outage, find_outages};
 use super::passes::sum_passes;
 use super::second_histograms::LatencyHistograms;
 use super::selection::RunSelection;
-use crate::judgement::Statistic;
 
 /// Later faults are not listed.
 const MAX_FAULTS: usize = 100;
@@ -79,8 +79,6 @@ pub fn list_fault_phases(file: &RunFile, selection: &RunSelection) -> Vec<FaultP
 /// A phase is divided into this many sections, whose spread shows its noise. If two phases have the
 /// same distribution, their sections are disjoint in 3 % of the runs.
 const SECTIONS: u32 = 4;
-/// A smaller change is never called clear, because the sections of one phase are not independent.
-const MIN_CLEAR_CHANGE: f64 = 0.1;
 
 /// A phase of a run, divided into sections so that a change can be told from noise.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -88,7 +86,6 @@ pub struct Phase {
     pub from_s: u32,
     pub to_s: u32,
     pub total: Section,
-    /// Empty if the phase is too short.
     sections: Vec<Section>,
 }
 
@@ -112,43 +109,10 @@ impl Phase {
         Some(Phase { from_s, to_s, total: section(from_s, to_s), sections: sections.collect() })
     }
 
-    /// From the lowest to the highest value of its sections. `None` unless all have one.
-    fn spread(&self, figure: PhaseFigure) -> Option<Bounds> {
-        let values = self.sections.iter().map(|section| Some(section.value(figure)?.value));
-        let values: Vec<f64> = values.collect::<Option<_>>()?;
-        let lowest = values.iter().copied().reduce(f64::min)?;
-        let highest = values.iter().copied().reduce(f64::max)?;
-        Some(Bounds { low: lowest, high: highest })
+    /// Empty if the phase is too short.
+    pub(crate) fn sections(&self) -> &[Section] {
+        &self.sections
     }
-
-    /// The ratio of this phase's figure to that of an earlier one.
-    pub fn change_from(&self, earlier: &Phase, figure: PhaseFigure) -> Option<PhaseChange> {
-        let before = earlier.total.value(figure).filter(|before| before.value > 0.0)?;
-        let after = self.total.value(figure)?;
-        let ratio = after.value / before.value;
-        let statistic = match figure {
-            PhaseFigure::Latency { percentile, .. } => Statistic::Percentile(percentile.quantile()),
-            PhaseFigure::Throughput => Statistic::Throughput,
-        };
-        let is_large = (ratio - 1.0).abs() >= MIN_CLEAR_CHANGE.max(statistic.default_margin());
-        let are_apart = match earlier.spread(figure).zip(self.spread(figure)) {
-            Some((other, own)) => own.is_apart_from(other, 1.0),
-            // The bounds don't cover the noise between seconds, so the change must be larger.
-            None => after.bounds.is_apart_from(before.bounds, statistic.large_factor()),
-        };
-        let is_rough = before.is_rough || after.is_rough;
-        Some(PhaseChange { ratio, is_clear: is_large && are_apart, is_rough })
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct PhaseChange {
-    pub ratio: f64,
-    /// Whether it matters, and each section of one phase is beyond each of the other. Without such
-    /// sections, the bounds of the whole phases must be far apart.
-    pub is_clear: bool,
-    /// Whether one of its figures rests on few samples.
-    pub is_rough: bool,
 }
 
 /// The requests or passes that ended in some seconds.
@@ -194,14 +158,21 @@ impl Section {
         }
     }
 
-    /// `None` if it has too few samples.
-    pub fn value(&self, figure: PhaseFigure) -> Option<FigureValue> {
-        let PhaseFigure::Latency { measure, kind, percentile } = figure else {
+    /// Of successful requests, and of both kinds without a `kind`. `None` with too few samples, and
+    /// unless it is the throughput or a percentile.
+    pub(crate) fn value(
+        &self,
+        statistic: Statistic,
+        measure: Measure,
+        kind: Option<OperationKind>,
+    ) -> Option<FigureValue> {
+        if statistic == Statistic::Throughput {
             let length_s = f64::from(self.length_s);
             let (value, is_rough) = (self.successes as f64 / length_s, false);
             let bounds = Bounds::of_rate(self.successes, length_s);
             return Some(FigureValue { value, bounds, is_rough });
-        };
+        }
+        let percentile = Percentile::of(statistic)?;
         let latency =
             self.latencies[LATENCIES.iter().position(|known| *known == (measure, kind))?];
         let visibility = percentile_visibility(percentile.quantile(), latency.count);
@@ -241,16 +212,8 @@ const LATENCIES: [(Measure, Option<OperationKind>); 4] = [
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum PhaseFigure {
-    /// Of successful requests, µs.
-    Latency { measure: Measure, kind: Option<OperationKind>, percentile: Percentile },
-    /// Successful requests per second.
-    Throughput,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq)]
 pub struct FigureValue {
-    /// In the unit of its [`PhaseFigure`].
+    /// In the unit of its statistic.
     pub value: f64,
     pub bounds: Bounds,
     /// Whether it rests on few samples.

@@ -1,5 +1,6 @@
 //! Short stages, inexact outages and rare passes are compared by their bounds.
 
+use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_quantities::units::Micros;
 use fwit_test_support::rest_api::RestApi;
 use fwit_view_model::run::verdict::run_verdict;
@@ -7,31 +8,46 @@ use fwit_view_model::run::verdict::run_verdict;
 use super::views::{record, run_with_outage};
 use super::*;
 
-#[test]
-fn a_spike_of_three_seconds_is_a_slowdown() {
-    let stages = [(6, 8), (12, 3), (6, 6)]
+/// Three stages with `rate`, twice that for 3 s, and `rate` again. Requests take 20 ms, unless
+/// `spike_ms` gives one of the spike another time by its number.
+fn run_with_spike(rate: u64, spike_ms: impl Fn(u64) -> u64 + Send + 'static) -> RunView {
+    let stages = [(rate, 8), (2 * rate, 3), (rate, 6)]
         .map(|(rate, s)| json!({ "duration_s": s, "rate_per_s": rate, "ramp": "step" }));
     let plan = json!({
         "url": "http://shop.test",
         "load": { "model": "open", "clients": 60, "warmup_s": 0, "stages": stages },
         "steps": [{ "get": "/products" }],
     });
-    let slowdown_with = |spike_ms: u64| {
-        let api = RestApi::default();
-        let mut count = 0;
-        api.respond_instead(move |_, _| {
-            count += 1;
-            let is_in_spike = (6 * 8..6 * 8 + 12 * 3).contains(&count);
-            Some((200, json!({ "delay_ms": if is_in_spike { spike_ms } else { 20 } })))
-        });
-        let plan = parse_plan(&plan.to_string()).unwrap();
-        let run = build_run_view(&record(plan, api.clone(), &api.clock).file);
-        let slowdown = run.stages.as_ref().unwrap().main_series().unwrap().slowdown;
-        slowdown.map(|it| (it.stage, it.ratio.round(), run_verdict(&run).headline))
-    };
-    let (stage, ratio, headline) = slowdown_with(200).unwrap();
-    assert!(stage == 1 && (9.0..=11.0).contains(&ratio), "{headline}");
-    assert_eq!(slowdown_with(22), None);
+    let api = RestApi::default();
+    let mut count = 0;
+    api.respond_instead(move |_, _| {
+        count += 1;
+        let is_in_spike = (rate * 8..rate * 14).contains(&count);
+        Some((200, json!({ "delay_ms": if is_in_spike { spike_ms(count) } else { 20 } })))
+    });
+    let plan = parse_plan(&plan.to_string()).unwrap();
+    build_run_view(&record(plan, api.clone(), &api.clock).file)
+}
+
+fn slowdown_of(run: &RunView) -> Option<(usize, Percentile, f64)> {
+    let slowdown = run.stages.as_ref().unwrap().main_series().unwrap().slowdown?;
+    Some((slowdown.stage, slowdown.percentile, slowdown.ratio.round()))
+}
+
+#[test]
+fn a_spike_of_three_seconds_is_a_slowdown() {
+    let run = run_with_spike(6, |_| 200);
+    let headline = run_verdict(&run).headline;
+    assert!(matches!(slowdown_of(&run), Some((1, Percentile::P50, 9.0..=11.0))), "{headline}");
+    assert_eq!(slowdown_of(&run_with_spike(6, |_| 22)), None);
+}
+
+#[test]
+fn a_spike_that_slows_only_the_tail_is_a_slowdown() {
+    let with_tail = |ms| run_with_spike(40, move |count| if count % 10 == 0 { ms } else { 20 });
+    let slowdown = slowdown_of(&with_tail(200));
+    assert!(matches!(slowdown, Some((1, Percentile::P95, 9.0..=11.0))), "{slowdown:?}");
+    assert_eq!(slowdown_of(&with_tail(30)), None);
 }
 
 #[test]

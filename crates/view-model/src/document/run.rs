@@ -22,7 +22,7 @@ use fwit_quantities::units::capitalize;
 use fwit_run_file::added_requests::RequestPurpose;
 use fwit_run_file::text_format::join_sentences;
 
-use self::faults::{describe_lasting_change, shown_fault};
+use self::faults::{find_lasting_change, shown_fault};
 use self::tabs::{
     detail_sections, distribution_sections, facts_beside_name, has_distribution, node_sections,
     operations_table,
@@ -343,11 +343,8 @@ fn answer_lines<'a>(shown: &ShownRun<'a>, delay: ClientDelay) -> Vec<AnswerLine<
     let problem = |text| AnswerLine { text, is_problem: true, ..AnswerLine::default() };
     lines.extend(problems_beside_verdict(whole).into_iter().map(problem));
 
-    let mut causes = AnswerLine::new(selected, ranked.causes);
-    if let Some(change) = describe_lasting_change(shown) {
-        causes.text = format!("{} {change}", causes.text).trim_start().into();
-    }
-    lines.push(causes);
+    let lasting = find_lasting_change(shown).map(RunFinding::LastingChange);
+    lines.push(AnswerLine::new(selected, ranked.causes.into_iter().chain(lasting)));
     lines.retain(|line| !line.text.is_empty());
     lines
 }

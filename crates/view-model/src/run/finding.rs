@@ -2,6 +2,7 @@
 //! [`super::wording`] turns one into a sentence.
 
 use fwit_analysis::checks::{Check, CheckStatus};
+use fwit_analysis::judgement::JudgedMetric;
 use fwit_analysis::judgement::generator_error::LoadGenerator;
 use fwit_analysis::judgement::single_run::{
     FailingNode, LatencyExplanation, LatencyShift, Medians,
@@ -53,6 +54,8 @@ pub(crate) enum RunFinding<'a> {
     OverlappingFaults(&'a FaultResult, &'a str),
     FurtherNodesDown(&'a RollingStep),
     Election(LeaderElection),
+    /// Of a latency, from before a fault to after it.
+    LastingChange(JudgedMetric),
 
     // Failures.
     FailedPasses {

@@ -19,5 +19,5 @@ pub(crate) fn best_tail(summaries: &[&LatencySummary]) -> Option<Percentile> {
     let is_known = |tail: &Percentile| {
         summaries.iter().all(|summary| summary.percentile_us_if_enough_samples(*tail).is_some())
     };
-    [Percentile::P99, Percentile::P95, Percentile::P90].into_iter().find(is_known)
+    Percentile::TAILS.into_iter().find(is_known)
 }

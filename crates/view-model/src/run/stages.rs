@@ -1,7 +1,7 @@
 //! Describes what the stages of a load did to the latency.
 
 use fwit_analysis::run::stages::{LatencyRecovery, MeasuredStage, StageResults};
-use fwit_analysis::run::view::RunView;
+use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_quantities::ratio::{ChangeWording, describe_ratio};
 use fwit_quantities::units::{Micros, capitalize, format_three_significant_digits};
 
@@ -28,8 +28,12 @@ pub(super) fn describe_slowdown(run: &RunView, results: &StageResults) -> Option
     };
     let unit = if run.file.plan.load.is_open() { "/s" } else { " clients" };
     let (slow, usual) = (&results.stages[slowdown.stage], &results.stages[results.baseline?]);
+    let tail = match slowdown.percentile {
+        Percentile::P50 => String::new(),
+        tail => format!(" at {}", tail.statistic().name()),
+    };
     Some(capitalize(&format!(
-        "{subject} were {} in stage {} ({}{unit}) than in stage {}.",
+        "{subject} were {}{tail} in stage {} ({}{unit}) than in stage {}.",
         describe_ratio(slowdown.ratio, ChangeWording::Latency),
         slow.number,
         format_levels(slow),

@@ -1,6 +1,7 @@
 //! Turns a finding of a run into a sentence. Nothing is decided here.
 
 use fwit_analysis::checks::{CheckKind, CheckStatus};
+use fwit_analysis::judgement::Scope;
 use fwit_analysis::judgement::generator_error::LoadGenerator;
 use fwit_analysis::judgement::single_run::{
     DistantLeader, FailingNode, LatencyCause, LatencyExplanation, LatencyShift, Medians,
@@ -8,7 +9,7 @@ use fwit_analysis::judgement::single_run::{
 };
 use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::silent_nodes::format_node_names;
-use fwit_analysis::run::view::{NodeRecord, RunView, ThroughputRecovery};
+use fwit_analysis::run::view::{NodeRecord, OperationKind, RunView, ThroughputRecovery};
 use fwit_quantities::units::{Micros, capitalize};
 use fwit_run_file::faults::FaultResult;
 use fwit_run_file::flows::FlowStepResult;
@@ -80,6 +81,16 @@ fn describe_finding(run: &RunView, finding: &RunFinding) -> Option<String> {
             format!("During the step at {}, {others} also stopped responding.", step.node)
         }
         RunFinding::Election(election) => describe_election_outcome(election) + ".",
+        RunFinding::LastingChange(judged) => {
+            let metric = &judged.estimate.metric;
+            let subject = match metric.scope {
+                Scope::Kind(OperationKind::Read) => "reads",
+                Scope::Kind(_) => "writes",
+                _ => "requests",
+            };
+            let (change, name) = (judged.describe_size(""), metric.statistic.name());
+            format!("Afterwards, {subject} are {change} ({name}).")
+        }
 
         RunFinding::FailedPasses { flow, step } => {
             let passes = &run.file.flows[*flow];

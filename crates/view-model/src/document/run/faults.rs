@@ -1,20 +1,24 @@
 //! Shows a run's figures before, during and after a fault.
 
-use fwit_analysis::run::fault_phases::{FaultPhases, FigureValue, Phase, PhaseChange, PhaseFigure};
+use fwit_analysis::judgement::phases::compare_phases;
+use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
+use fwit_analysis::run::fault_phases::{FaultPhases, Phase};
 use fwit_analysis::run::view::{Measure, Outage, RunView};
 use fwit_chart::number::format_time_range;
-use fwit_quantities::ratio::{ChangeWording, describe_ratio, format_ratio_short};
+use fwit_quantities::ratio::format_ratio_short;
+use fwit_quantities::sides::Sides;
 use fwit_quantities::units::format_three_significant_digits;
 
 use super::ShownRun;
 use super::tiles::errors_tile;
 use crate::charts::time_series_measure;
+use crate::comparison::change::format_number;
 use crate::document::block::kind_heading;
 use crate::document::{
     Block, ColumnHeader, DocumentTable, MetricTile, TableCell, number_column, text_column,
 };
 use crate::filter_names::OPERATION_KINDS;
-use crate::number_format::{format_elapsed, format_ms};
+use crate::number_format::format_elapsed;
 use crate::page::view_state::percentile_label;
 use crate::run::faults::find_worst_fault;
 use crate::run::latency_choice::has_reads_and_writes;
@@ -39,37 +43,40 @@ fn named_phases(fault: &FaultPhases) -> Vec<(&'static str, &Phase)> {
     phases.into_iter().filter_map(|(name, phase)| Some((name, phase?))).collect()
 }
 
-pub(super) fn format_value(phase: &Phase, figure: PhaseFigure) -> String {
-    match phase.total.value(figure) {
-        None => "–".into(),
-        Some(FigureValue { value: per_s, .. }) if figure == PhaseFigure::Throughput => {
-            format_three_significant_digits(per_s)
-        }
-        Some(FigureValue { value: us, is_rough, .. }) => {
-            format!("{}{}", if is_rough { "≈" } else { "" }, format_ms(us))
-        }
-    }
+pub(in crate::document) fn format_value(
+    phase: &Phase,
+    metric: &Metric,
+    measure: Measure,
+) -> String {
+    metric.value_in_section(&phase.total, measure).map_or("–".into(), |found| {
+        format!("{}{}", if found.is_rough { "≈" } else { "" }, format_number(metric, found.value))
+    })
+}
+
+pub(super) fn throughput_metric() -> Metric {
+    Metric::new(Statistic::Throughput, Scope::All)
 }
 
 /// The tiles of the latency and those of the throughput. They have the first and the last phase.
 pub(super) fn phase_tiles(shown: &ShownRun) -> Option<(Vec<MetricTile>, Vec<MetricTile>)> {
     let fault = shown.selected.faults.get(shown.fault)?;
     let [(first_name, first), .., (last_name, last)] = named_phases(fault)[..] else { return None };
-    let tile = |name, statistic: &str, figure, unit| MetricTile {
-        before: Some(format_value(first, figure)),
+    let measure = time_series_measure(shown.measure);
+    let tile = |name, statistic: &str, metric: Metric, unit| MetricTile {
+        before: Some(format_value(first, &metric, measure)),
         ..MetricTile::new(
             name,
             &format!("{statistic}{first_name} → {last_name}"),
-            format_value(last, figure),
+            format_value(last, &metric, measure),
             unit,
         )
     };
     let percentile = percentile_label(shown.percentile) + ", ";
-    let latencies = latency_figures(shown)
+    let latencies = latency_metrics(shown)
         .into_iter()
-        .map(|(name, figure)| tile(name, &percentile, figure, "ms"));
+        .map(|(name, metric)| tile(name, &percentile, metric, "ms"));
     let outage = fault.outage.as_ref().map(outage_tile);
-    let throughput = tile("Throughput", "", PhaseFigure::Throughput, "/s");
+    let throughput = tile("Throughput", "", throughput_metric(), "/s");
     let scope = if shown.selection.seconds.is_some() { "whole range" } else { "whole run" };
     let errors = MetricTile { qualifier: scope.into(), ..errors_tile(shown.selected) };
     Some((latencies.chain(outage).collect(), vec![throughput, errors]))
@@ -93,17 +100,16 @@ fn outage_tile(outage: &Outage) -> MetricTile {
     MetricTile { tone: ColorTone::Bad, ..tile }
 }
 
-fn change_cell(fault: &FaultPhases, figure: PhaseFigure) -> TableCell {
-    match lasting_change(fault, figure) {
+pub(in crate::document) fn change_cell(change: Option<JudgedMetric>) -> TableCell {
+    match change {
         None => TableCell::with_tone("–", ColorTone::Faint),
-        Some(PhaseChange { ratio, is_clear: false, .. }) => TableCell {
-            tooltip: Some("This may be noise.".into()),
-            ..TableCell::with_tone(format_ratio_short(ratio), ColorTone::Faint)
-        },
-        Some(PhaseChange { ratio, is_clear: true, .. }) => {
-            let (text, tone) = describe_change(ratio, figure);
-            TableCell::with_tone(text, tone)
+        Some(judged) if judged.verdict.is_change() => {
+            TableCell::with_tone(judged.describe_size(""), tone_of_change(&judged))
         }
+        Some(judged) => TableCell {
+            tooltip: Some("This may be noise.".into()),
+            ..TableCell::with_tone(format_ratio_short(judged.estimate.ratio), ColorTone::Faint)
+        },
     }
 }
 
@@ -116,18 +122,21 @@ fn phases_table(shown: &ShownRun, fault: &FaultPhases) -> Block {
     }
     headers.push(ColumnHeader { hide_priority: 1, ..number_column("before → after") });
 
-    let figure_row = |name: String, figure: PhaseFigure| {
+    let measure = time_series_measure(shown.measure);
+    let figure_row = |name: String, metric: Metric| {
         let mut cells = vec![TableCell::from(name)];
-        cells.extend(phases.iter().map(|(_, phase)| TableCell::from(format_value(phase, figure))));
-        cells.push(change_cell(fault, figure));
+        cells.extend(
+            phases.iter().map(|(_, phase)| TableCell::from(format_value(phase, &metric, measure))),
+        );
+        cells.push(change_cell(lasting_change(fault, &metric, measure)));
         cells
     };
     let percentile = percentile_label(shown.percentile);
     let mut rows = Vec::new();
-    for (name, figure) in latency_figures(shown) {
-        rows.push(figure_row(format!("{name} {percentile}, ms"), figure));
+    for (name, metric) in latency_metrics(shown) {
+        rows.push(figure_row(format!("{name} {percentile}, ms"), metric));
     }
-    rows.push(figure_row("Throughput, per second".into(), PhaseFigure::Throughput));
+    rows.push(figure_row("Throughput, per second".into(), throughput_metric()));
 
     let has_errors = phases.iter().any(|(_, phase)| phase.total.errors > 0);
     let mut errors =
@@ -153,37 +162,22 @@ pub(super) fn phase_blocks(shown: &ShownRun, includes_others: bool) -> Vec<Block
 }
 
 /// From before a fault to after it.
-fn lasting_change(fault: &FaultPhases, figure: PhaseFigure) -> Option<PhaseChange> {
-    fault.after.as_ref()?.change_from(fault.before.as_ref()?, figure)
+fn lasting_change(fault: &FaultPhases, metric: &Metric, measure: Measure) -> Option<JudgedMetric> {
+    compare_phases(metric, measure, Sides::new(fault.before.as_ref()?, fault.after.as_ref()?))
 }
 
-pub(super) fn describe_change(ratio: f64, figure: PhaseFigure) -> (String, ColorTone) {
-    let (wording, is_better) = match figure {
-        PhaseFigure::Throughput => (ChangeWording::Magnitude, ratio > 1.0),
-        PhaseFigure::Latency { .. } => (ChangeWording::Latency, ratio < 1.0),
-    };
-    (describe_ratio(ratio, wording), if is_better { ColorTone::Good } else { ColorTone::Bad })
+pub(super) fn tone_of_change(judged: &JudgedMetric) -> ColorTone {
+    if judged.estimate.looks_better() { ColorTone::Good } else { ColorTone::Bad }
 }
 
-/// The figure and the ratio of the largest clear change of a latency that remains after a fault.
-fn find_lasting_change(shown: &ShownRun, fault: &FaultPhases) -> Option<(PhaseFigure, f64)> {
-    let changes = latency_figures(shown).into_iter().filter_map(|(_, figure)| {
-        let change = lasting_change(fault, figure).filter(|change| change.is_clear)?;
-        Some((figure, change.ratio))
-    });
-    changes.max_by(|(_, a), (_, b)| a.ln().abs().total_cmp(&b.ln().abs()))
-}
-
-/// What remains after the headline's fault.
-pub(super) fn describe_lasting_change(shown: &ShownRun) -> Option<String> {
+/// The largest clear change of a latency that remains after the headline's fault.
+pub(super) fn find_lasting_change(shown: &ShownRun) -> Option<JudgedMetric> {
     let fault = shown.selected.faults.get(shown_fault(shown.whole, None))?;
-    let (figure, ratio) = find_lasting_change(shown, fault)?;
-    let subject = match figure {
-        PhaseFigure::Latency { kind: Some(kind), .. } => kind_heading(kind).to_lowercase(),
-        _ => "requests".into(),
-    };
-    let (change, _) = describe_change(ratio, figure);
-    Some(format!("Afterwards, {subject} are {change} ({}).", percentile_label(shown.percentile)))
+    let measure = time_series_measure(shown.measure);
+    let metrics = latency_metrics(shown).into_iter();
+    let changes = metrics.filter_map(|(_, metric)| lasting_change(fault, &metric, measure));
+    let size = |judged: &JudgedMetric| judged.estimate.ratio.ln().abs();
+    changes.filter(|it| it.verdict.is_change()).max_by(|a, b| size(a).total_cmp(&size(b)))
 }
 
 /// The index of the chosen fault, or else of the one that the headline is about.
@@ -196,15 +190,12 @@ pub(super) fn shown_fault(whole: &RunView, chosen: Option<usize>) -> usize {
 }
 
 /// Reads and writes, or all operations.
-fn latency_figures(shown: &ShownRun) -> Vec<(&'static str, PhaseFigure)> {
-    let percentile = shown.percentile;
+fn latency_metrics(shown: &ShownRun) -> Vec<(&'static str, Metric)> {
+    let metric = |scope| Metric::new(shown.percentile.statistic(), scope);
     if !has_reads_and_writes(shown.whole, shown.measure) {
-        let measure = time_series_measure(shown.measure);
-        return vec![("Latency", PhaseFigure::Latency { measure, kind: None, percentile })];
+        return vec![("Latency", metric(Scope::All))];
     }
-    let figure =
-        |kind| PhaseFigure::Latency { measure: Measure::Cluster, kind: Some(kind), percentile };
-    OPERATION_KINDS.map(|(kind, _)| (kind_heading(kind), figure(kind))).into()
+    OPERATION_KINDS.map(|(kind, _)| (kind_heading(kind), metric(Scope::Kind(kind)))).into()
 }
 
 #[cfg(test)]

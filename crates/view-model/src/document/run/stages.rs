@@ -1,10 +1,11 @@
 //! The table with a row for each stage of a load.
 
-use fwit_analysis::run::fault_phases::{Phase, PhaseChange, PhaseFigure};
+use fwit_analysis::judgement::{Basis, Metric, Scope};
+use fwit_analysis::run::fault_phases::Phase;
 use fwit_analysis::run::stages::{LatencyRecovery, StageResults};
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
-use super::faults::{describe_change, format_value};
+use super::faults::{format_value, throughput_metric, tone_of_change};
 use crate::document::table::{DocumentTable, TableCell, number_column, table_row, text_column};
 use crate::document::{Block, hint_block};
 use crate::number_format::format_elapsed;
@@ -22,10 +23,14 @@ pub(in crate::document) fn stage_blocks(run: &RunView) -> Vec<Block> {
     [stage_table(run, results).into_block()].into_iter().chain(notes.map(hint_block)).collect()
 }
 
-fn stage_table(run: &RunView, results: &StageResults) -> DocumentTable {
+pub(in crate::document) fn stage_table(run: &RunView, results: &StageResults) -> DocumentTable {
     let is_alone = results.series.len() == 1;
-    let percentiles =
-        if is_alone { &[Percentile::P50, Percentile::P95][..] } else { &[Percentile::P50] };
+    let slowdown = results.main_series().and_then(|series| series.slowdown);
+    let judged = slowdown.map_or(Percentile::P50, |it| it.percentile);
+    let tail =
+        if judged == Percentile::P50 { is_alone.then_some(Percentile::P95) } else { Some(judged) };
+    let percentiles = Vec::from_iter([Percentile::P50].into_iter().chain(tail));
+    let tail_priority = if tail == Some(judged) { 0 } else { 3 };
     let level = if run.file.plan.load.is_open() { "target/s" } else { "clients" };
     let mut headers = vec![
         text_column("Stage"),
@@ -35,40 +40,41 @@ fn stage_table(run: &RunView, results: &StageResults) -> DocumentTable {
     for series in &results.series {
         let prefix = series.flow.as_ref().filter(|_| !is_alone).map(|flow| format!("{flow} "));
         let prefix = prefix.unwrap_or_default();
-        let unit = if series.flow.is_some() { "passes" } else { "requests" };
+        let unit = if series.flow.is_some() { "passes" } else { "successful" };
         let rate = if is_alone { format!("{unit}/s") } else { format!("{}/s", prefix.trim_end()) };
         headers.push(number_column(&rate));
-        for (percentile, hide_priority) in percentiles.iter().zip([0, 3]) {
+        for (percentile, hide_priority) in percentiles.iter().zip([0, tail_priority]) {
             let column = number_column(&format!("{prefix}{}", percentile_label(*percentile)));
             headers.push(column.with_unit("ms").with_hide_priority(hide_priority));
         }
     }
     headers.push(number_column("failed"));
     let baseline = results.baseline.map(|index| results.stages[index].number);
-    headers.extend(
-        baseline.map(|number| {
-            text_column(&format!("p50 against stage {number}")).with_hide_priority(1)
-        }),
-    );
+    headers.extend(baseline.map(|number| {
+        text_column(&format!("{} against stage {number}", percentile_label(judged)))
+            .with_hide_priority(1)
+    }));
 
     let rows = results.stages.iter().enumerate().map(|(index, stage)| {
         let time = format!("{}–{}", format_elapsed(stage.from_s), format_elapsed(stage.to_s));
         let mut cells = table_row![stage.number.to_string(), time, format_levels(stage)];
         let phases = results.series.iter().map(|series| &series.phases[index]);
         for phase in phases.clone() {
-            let latencies = percentiles.iter().map(|it| results.latency(*it));
-            let figures = [PhaseFigure::Throughput].into_iter().chain(latencies);
-            cells.extend(figures.map(|figure| TableCell::from(format_value(phase, figure))));
+            let latencies = percentiles.iter().map(|it| Metric::new(it.statistic(), Scope::All));
+            let metrics = [throughput_metric()].into_iter().chain(latencies);
+            cells.extend(
+                metrics.map(|it| TableCell::from(format_value(phase, &it, results.measure))),
+            );
         }
         cells.push(TableCell::from_failure_count(phases.map(|it| it.total.errors).sum()));
-        cells.extend(baseline.map(|_| change_cell(results, index).unwrap_or_default()));
+        cells.extend(baseline.map(|_| change_cell(results, index, judged).unwrap_or_default()));
         cells
     });
     DocumentTable::new("Stages", headers, rows.collect())
 }
 
 /// The change of the main series, and its recovery if that is in this stage.
-fn change_cell(results: &StageResults, index: usize) -> Option<TableCell> {
+fn change_cell(results: &StageResults, index: usize, percentile: Percentile) -> Option<TableCell> {
     let series = results.main_series()?;
     let Phase { from_s, to_s, .. } = series.phases[index];
     let recovers =
@@ -76,8 +82,10 @@ fn change_cell(results: &StageResults, index: usize) -> Option<TableCell> {
     let recovery = describe_recovery(results).filter(|_| recovers);
     let is_last = index + 1 == series.phases.len();
     let has_stayed = series.slowdown.is_some_and(|it| it.recovery == LatencyRecovery::Never);
-    let PhaseChange { ratio, is_clear, is_rough } = results.change_in(&series.phases, index)?;
-    let (change, tone) = describe_change(ratio, results.latency(Percentile::P50));
+    let judged = results.change_in(&series.phases, index, percentile)?;
+    let (is_clear, is_rough) =
+        (judged.verdict.is_change(), judged.estimate.basis == Basis::TooFewSamples);
+    let (change, tone) = (judged.describe_size(""), tone_of_change(&judged));
     let change = match series.flow.as_ref().filter(|_| results.series.len() > 1) {
         Some(flow) => format!("{flow} {change}"),
         None => change,
