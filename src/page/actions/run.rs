@@ -582,9 +582,11 @@ impl PageActions {
         let is_comparable = |run: &&Arc<OpenedRun>| {
             run.view.total.successes() > 0 && self.library.contains_id(&run.view.file.id)
         };
-        let mut ids = Vec::from_iter(
-            earlier.iter().filter(is_comparable).map(|run| run.view.file.id.clone()),
-        );
+        // A spike is another test than the steady load before it.
+        let has_stages = matches!(item, LibraryItem::Run(run) if run.view.stages.is_some());
+        let alike = earlier.iter().filter(|run| run.view.stages.is_some() == has_stages);
+        let mut ids =
+            Vec::from_iter(alike.filter(is_comparable).map(|run| run.view.file.id.clone()));
         if ids.is_empty() || !matches!(item, LibraryItem::Run(run) if is_comparable(&run)) {
             return item.route();
         }

@@ -3,6 +3,7 @@
 use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_quantities::units::Micros;
 use fwit_test_support::rest_api::RestApi;
+use fwit_view_model::document::{Block, TableCell};
 use fwit_view_model::run::verdict::run_verdict;
 
 use super::views::{record, run_with_outage};
@@ -48,6 +49,32 @@ fn a_spike_that_slows_only_the_tail_is_a_slowdown() {
     let slowdown = slowdown_of(&with_tail(200));
     assert!(matches!(slowdown, Some((1, Percentile::P95, 9.0..=11.0))), "{slowdown:?}");
     assert_eq!(slowdown_of(&with_tail(30)), None);
+}
+
+#[test]
+fn compared_runs_have_rows_for_their_stages() {
+    let stage_rows = |runs: [RunView; 2]| {
+        let document = compare(&runs.each_ref(), BuiltTabs::All);
+        let rows_in = |blocks: &[Block]| {
+            let tables = blocks.iter().filter_map(|block| match block {
+                Block::Table(table) if table.headers[0].text == "Stage" => Some(table.rows.clone()),
+                _ => None,
+            });
+            let texts = |row: Vec<TableCell>| Vec::from_iter(row.into_iter().map(|it| it.text));
+            Vec::from_iter(tables.map(|rows| Vec::from_iter(rows.into_iter().map(texts))))
+        };
+        let summary = document.sections.iter().flat_map(|it| rows_in(&it.blocks));
+        assert_eq!(Vec::from_iter(summary), rows_in(&document.brief));
+        rows_in(&document.brief)
+    };
+    let [paired] = &stage_rows([run_with_spike(6, |_| 20), run_with_spike(6, |_| 100)])[..] else {
+        panic!("not one table");
+    };
+    let changed = Vec::from_iter(paired.iter().filter(|row| row[3].ends_with("slower")));
+    assert_eq!(changed[0][..3], ["2 (12/s): p50, ms", "22.0", "102"], "{paired:?}");
+    assert!(paired[0][0].starts_with("1 ") && !changed.contains(&&paired[0]), "{paired:?}");
+    let apart = stage_rows([run_with_spike(6, |_| 20), run_with_spike(9, |_| 20)]);
+    assert_eq!(Vec::from_iter(apart.iter().map(Vec::len)), [3, 3]);
 }
 
 #[test]

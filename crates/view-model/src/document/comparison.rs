@@ -7,6 +7,7 @@ mod client_groups;
 mod listed_figures;
 mod main_table;
 mod metrics;
+mod stage_tables;
 mod steps_table;
 pub(super) mod subject;
 mod tabs;

@@ -1,7 +1,7 @@
 //! Builds the document of a run, which may be an fwit run, an imported run or a capacity search.
 
 pub(super) mod board;
-mod faults;
+pub(super) mod faults;
 pub(super) mod stages;
 pub(super) mod tabs;
 pub(super) mod tiles;

@@ -8,6 +8,7 @@ use fwit_analysis::run::view::{Measure, RunView};
 
 use super::client_groups::{split_by_clients, stale_reads_row};
 use super::metrics::{board_metrics, tails_of};
+use super::stage_tables::stage_blocks;
 use super::subject::name_of_passes;
 use super::{BASELINE, CANDIDATE, Compared, ONLY_ROW, Shape};
 use crate::comparison::change::{format_number, unit_label};
@@ -242,6 +243,7 @@ pub(super) fn brief_blocks(compared: &Compared) -> Vec<Block> {
     let Some(table) = brief_table(compared) else { return Vec::new() };
     let mut blocks = vec![with_endpoint_labels(table, &compared.labels)];
     blocks.extend(throughput_table(compared).map(DocumentTable::into_block));
+    blocks.extend(stage_blocks(compared));
     let grouping = compared.grouping();
     if grouping.apart.len() <= MAX_RUNS_APART_IN_TEXT {
         blocks.extend(runs_apart_blocks(grouping, compared.input.measure));

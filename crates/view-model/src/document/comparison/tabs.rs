@@ -12,6 +12,7 @@ use super::brief::runs_apart_blocks;
 use super::client_groups::client_groups_table;
 use super::main_table::{main_table, metrics_table};
 use super::metrics::{board_metrics, tails_of};
+use super::stage_tables::stage_blocks;
 use super::steps_table::{has_only_one_flow, steps_table};
 use super::subject::{errors_by_kind_section, fault_table};
 use super::winners_table::winners_table;
@@ -117,6 +118,7 @@ fn summary_sections(compared: &Compared, series: Option<&RunTrend>) -> Vec<Secti
     let of_subject = of_steps.or(fault_table(compared).filter(|_| series.is_none()));
     let tables = of_subject.into_iter().chain((!is_replaced).then_some(table)).chain(by_clients);
     let mut blocks = Vec::from_iter(tables.map(Block::Table));
+    blocks.extend(stage_blocks(compared));
     blocks.push(Block::Control(PageControl::PairOperations));
     blocks.extend(runs_apart_blocks(compared.grouping(), compared.input.measure));
     let mut sections =
