@@ -27,7 +27,6 @@ use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_analysis::experiment::format::{ExperimentDesign, ExperimentFile, VariantSpec};
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::experiment::{OverallVerdict, analyze_experiment, default_experiment_file};
-use fwit_analysis::judgement::sentence::Headline;
 use fwit_engine::environment::FaultInjector as _;
 use fwit_plan::json;
 use fwit_plan::plan::settings::apply_settings;
@@ -273,9 +272,8 @@ impl<'a> AbContext<'a> {
         let fields = result_json(&view, save::saved_path(&saved));
         self.reports.set_result(ReportedResult::from_experiment(&view, fields));
         let saved = save::print_result(&flags.save, flags.json, sheet, saved);
-        let Headline { text, reason } = experiment_headline(&view);
         let is_stdout_taken = flags.json || flags.save.writes_to_stdout();
-        print_summary_line(format!("{text} {reason}").trim_end(), is_stdout_taken)?;
+        print_summary_line(&experiment_headline(&view).to_line(), is_stdout_taken)?;
         saved?;
 
         if !view.is_benchmark {

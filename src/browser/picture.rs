@@ -219,7 +219,7 @@ struct Paragraph {
     font: Font,
     color: ColorName,
     text: String,
-    is_headline: bool,
+    is_failure: bool,
 }
 
 /// A line of the text above the board.
@@ -228,25 +228,25 @@ struct TextLine {
     color: ColorName,
     text: String,
     baseline: f64,
-    is_headline: bool,
+    is_failure: bool,
 }
 
 /// The context, the headline, its reason and the caveats.
 fn lay_out_text(pen: &Pen<'_>, document: &Document) -> Vec<TextLine> {
-    let plain = |font, color, text| Paragraph { font, color, text, is_headline: false };
+    let plain = |font, color, text| Paragraph { font, color, text, is_failure: false };
     let headline = plain(HEADLINE, ColorName::Text, document.headline.text.clone());
     let paragraphs = [
         plain(PLAIN, ColorName::Muted, format!("{} · {}", document.title, document.byline())),
-        Paragraph { is_headline: true, ..headline },
-        plain(REASON, ColorName::Muted, document.headline.reason.clone()),
+        Paragraph { is_failure: document.headline.is_failure, ..headline },
+        plain(REASON, ColorName::Muted, document.headline.reason()),
         plain(PLAIN, ColorName::Warn, caveats_line(&document.caveats).unwrap_or_default()),
     ];
     let mut lines = Vec::new();
     let mut baseline = COLUMN_PADDING;
-    for Paragraph { font, color, text: paragraph, is_headline } in paragraphs {
+    for Paragraph { font, color, text: paragraph, is_failure } in paragraphs {
         for text in pen.wrap(font, &paragraph, WIDTH - 2.0 * MARGIN) {
             baseline += font.size + LINE_GAP;
-            lines.push(TextLine { font, color, text, baseline, is_headline });
+            lines.push(TextLine { font, color, text, baseline, is_failure });
         }
     }
     lines
@@ -256,7 +256,7 @@ fn lay_out_text(pen: &Pen<'_>, document: &Document) -> Vec<TextLine> {
 fn write_line(pen: &Pen<'_>, line: &TextLine) -> Result<(), JsValue> {
     let mut x = MARGIN;
     let mut text = line.text.as_str();
-    if line.is_headline
+    if line.is_failure
         && let Some(rest) = text.strip_prefix(Headline::FAILED)
     {
         x = pen.write(line.font, ColorName::Bad, Headline::FAILED, x, line.baseline)?;

@@ -172,7 +172,7 @@ fn render_first_screen(
     let Document { keys, title, facts, mut headline, caveats, .. } = document.clone();
     let interaction =
         DocumentInteraction { cursor: Some(RwSignal::new(None)), ..DocumentInteraction::default() };
-    headline.add_reason(caveats_line(&caveats));
+    headline.further.extend(caveats_line(&caveats));
     let document = memo_without_eq(move || document.clone());
     let enlarge =
         Callback::new(move |column| enlarge.run(document.read_untracked().enlarge(column)));

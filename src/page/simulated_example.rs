@@ -74,7 +74,7 @@ pub fn SimulatedExampleView() -> impl IntoView {
                 <a class="button button-main" href="#/">"Test my cluster"</a>
             </div>
             <h1 class="answer is-long" aria-live="polite">{headline}</h1>
-            <p class="outcome">{read(|document| document.headline.reason.clone())}</p>
+            <p class="outcome">{read(|document| document.headline.reason())}</p>
             {render_controls(settings)}
             <div class="cluster-card">{render_blocks(pictures, DocumentInteraction::default())}</div>
             <div class="board" inner_html=tiles></div>
@@ -128,12 +128,7 @@ async fn compare(library: RunLibrary, runs: &[Arc<OpenedRun>]) -> Result<Documen
     let names = grouping.run_names(&views);
     let (intervals, _) = compute_intervals(library, runs).await?;
     let styles = RunStyle::for_names(&names);
-    let whole = summary_document(Some(&intervals), &views, &styles, &grouping);
-    // The example has no tab for the sentences after the first.
-    let reason = whole.headline.reason.clone();
-    let mut document = whole.shortened_for_page();
-    document.headline.reason = reason;
-    Ok(document)
+    Ok(summary_document(Some(&intervals), &views, &styles, &grouping))
 }
 
 fn render_save_button(

@@ -80,7 +80,7 @@ fn report_figures_match_page() {
         "<dt>fwit</dt><dd>0.1.0</dd>".into(),
     ]
     .into_iter()
-    .chain(view.headlines)
+    .chain(view.problems.iter().map(ToString::to_string))
     {
         assert!(
             !expected_text.is_empty() && html.contains(expected_text.as_str()),

@@ -44,7 +44,8 @@ fn parse_run(text: &str) -> RunView {
 fn sentences_on(input: &str) -> String {
     let runs = Vec::from_iter(input.split("run ").skip(1).map(parse_run));
     let mut text = String::new();
-    let mut add = |title: &str, Headline { text: first, reason }| {
+    let mut add = |title: &str, headline: Headline| {
+        let (reason, first) = (headline.reason(), headline.text);
         writeln!(text, "# {title}\n{}", format!("{first}\n{reason}").trim_end()).unwrap();
     };
     for run in &runs {

@@ -54,7 +54,7 @@ fn link_preserves_tables_and_verdicts() {
         |v: &fwit_analysis::run::view::RunView| [v.by_op.clone(), v.by_node.clone()].concat();
     rows(&before).iter().zip(&rows(&after)).for_each(|(a, b)| same(a, b));
     assert_eq!(before.file.health, after.file.health);
-    assert_eq!(before.headlines, after.headlines);
+    assert_eq!(before.problems, after.problems);
     assert_eq!(before.file.verification, after.file.verification);
     assert_eq!(before.file.plan, after.file.plan);
     assert_eq!(before.cluster_curves.len(), after.cluster_curves.len());

@@ -36,8 +36,6 @@ pub mod watch;
 
 use std::collections::BTreeMap;
 
-use fwit_analysis::judgement::sentence::UNCONFIRMED_END;
-
 use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::ResultTab;
 use crate::run::start_time::{format_utc, has_start_time};
@@ -53,9 +51,9 @@ pub use self::table::{
     ColumnHeader, DocumentTable, IntervalPlot, RowKind, TableCell, number_column, text_column,
 };
 pub use self::traffic::part_blocks;
+pub use crate::headline::Headline;
 pub use fwit_analysis::checks::CheckStatus;
 pub use fwit_analysis::judgement::caveat::{Cause, Caveats};
-pub use fwit_analysis::judgement::sentence::Headline;
 
 #[derive(Clone, Debug, Default)]
 pub struct Document {
@@ -148,21 +146,11 @@ impl Document {
         }
     }
 
-    /// The page has the caveats one click away, so they take the place of “(unconfirmed)”. It has room
-    /// for one sentence below the headline, and the others end the summary.
+    /// The page has room for one finding below the headline. The others end the summary.
     #[must_use]
     pub fn shortened_for_page(mut self) -> Document {
-        let Headline { text, reason } = &mut self.headline;
-        if [Cause::SingleRuns, Cause::Unrepeated]
-            .iter()
-            .any(|cause| self.caveats.line(*cause).is_some())
-        {
-            for line in [text, &mut *reason] {
-                *line = line.replace(UNCONFIRMED_END.trim_end_matches('.'), "");
-            }
-        }
-        if let Some(end) = end_of_first_sentence(reason) {
-            let blocks = vec![text_block(reason.split_off(end).trim_start())];
+        if self.headline.further.len() > 1 {
+            let blocks = vec![text_block(self.headline.further.split_off(1).join(" "))];
             let section =
                 block::new_section(SectionLayout::Titled, "further", "Further findings", blocks);
             self.sections
@@ -202,12 +190,6 @@ impl Document {
         }
         Document { tabs, ..self }
     }
-}
-
-/// `None` if there is no second one. A full stop in quotes ends none.
-fn end_of_first_sentence(text: &str) -> Option<usize> {
-    let mut ends = text.match_indices(". ").map(|(index, _)| index + 1);
-    ends.find(|end| text[..*end].matches('“').count() <= text[..*end].matches('”').count())
 }
 
 /// The faults whose phases the reader can choose to see.

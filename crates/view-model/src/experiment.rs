@@ -8,8 +8,8 @@ use fwit_analysis::experiment::view::{
     ExperimentProgress, ExperimentView, MorePairs, PeriodView, ReportedVerdict,
 };
 use fwit_analysis::grouping::Grouping;
+use fwit_analysis::judgement::caveat::Caveats;
 use fwit_analysis::judgement::comparison::Comparison;
-use fwit_analysis::judgement::sentence::Headline;
 use fwit_analysis::run::view::{Measure, RunView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
@@ -27,6 +27,7 @@ use crate::comparison::compared_runs::RunStyle;
 use crate::comparison::headline::{ComparisonAnswer, experiment_answer};
 use crate::comparison::input::HeadlineInput;
 use crate::document::TableCell;
+use crate::headline::Headline;
 use crate::run::duration_format::format_whole_seconds;
 use crate::run::endpoints::EndpointLabels;
 
@@ -59,16 +60,17 @@ pub(crate) fn variant_runs(view: &ExperimentView) -> Vec<&RunView> {
     runs.collect::<Option<_>>().unwrap_or_default()
 }
 
-/// `table` is the comparison of its variants.
-pub(crate) fn answer_of(view: &ExperimentView, table: &Comparison) -> ComparisonAnswer {
+/// `table` is the comparison of its variants. Removes from `caveats` what the headline says.
+pub(crate) fn answer_of(
+    view: &ExperimentView,
+    table: &Comparison,
+    caveats: &mut Caveats,
+) -> ComparisonAnswer {
     let (runs, names) = (&variant_runs(view), &table.grouping.names);
     let input = HeadlineInput { table, runs, whole_runs: runs, names, measure: Measure::Cluster };
-    let mut answer = experiment_answer(input, view);
+    let answer = experiment_answer(input, view, caveats);
     let labels = EndpointLabels::new(runs);
-    for line in [&mut answer.headline.text, &mut answer.headline.reason] {
-        *line = labels.apply_to(line);
-    }
-    answer
+    ComparisonAnswer { headline: answer.headline.map(|it| labels.apply_to(it)), ..answer }
 }
 
 /// An e-value: `21`, `>1000`; a dash if there is none.
@@ -191,7 +193,7 @@ pub(crate) fn variant_percentile_chart(
 }
 
 pub fn experiment_headline(view: &ExperimentView) -> Headline {
-    with_comparison(view, |table| answer_of(view, table).headline)
+    with_comparison(view, |table| answer_of(view, table, &mut view.caveats.clone()).headline)
 }
 
 /// Summarizes an experiment before its start, in one sentence.

@@ -12,6 +12,7 @@ pub mod comparison;
 pub mod document;
 pub mod experiment;
 mod filter_names;
+mod headline;
 pub mod latency_format;
 pub mod library;
 mod name_parts;

@@ -180,5 +180,5 @@ async fn compute_headline(library: RunLibrary, ids: Vec<String>) -> Result<Strin
     };
     let styles = ComparedRuns::from(ids).styles_with_default_names(&names);
     let document = summary_document(intervals.as_deref(), &views, &styles, &grouping);
-    Ok(document.shortened_for_page().headline.text)
+    Ok(document.headline.text)
 }

@@ -121,6 +121,7 @@ fn render_parent_rows(
         leave_folders(list, &ids.get_untracked());
         leptos::task::spawn_local(actions.library.refresh_cards());
     };
+    let has_failed_check = move || cards.read().iter().any(|card| card.has_failed_check);
     let is_repeatable = cards.read_untracked().iter().all(|card| card.tool.is_empty());
     view! {
         <tr role="row" class="group">
@@ -129,7 +130,7 @@ fn render_parent_rows(
                 <button type="button" class="opens-row" aria-label=move || format!("Runs of {}", name.get()) aria-expanded=move || is_open.get().to_string() on:click=toggle></button>
                 <a href=move || row.route().to_string()>{name}</a>
                 " "<small>{about}</small>
-                <div class="row-answer">{move || headline.get().map(render_headline)}</div>
+                <div class="row-answer">{move || headline.get().map(|text| render_headline(text, has_failed_check()))}</div>
             </th>
             {figure}
             <td class="when" role="cell">{latest}</td>
@@ -388,7 +389,7 @@ fn render_name(folder: &str, label: Option<String>, card: LibraryCard) -> impl I
         " "<small>{qualifiers}</small>
         <TagButtons tags=card.labels.tags />
         <div class="row-answer">
-            {render_headline(card.headline)}
+            {render_headline(card.headline, card.has_failed_check)}
             {(card.warning_count > 0).then(|| view! { <span class="has-caveats" role="img" aria-label="has warnings" title="Has warnings"></span> })}
             {note}
         </div>
@@ -410,8 +411,9 @@ fn list_qualifiers<'a>(folder: &'a str, card: &'a LibraryCard, is_in_test: bool)
     qualifiers.into_iter().flatten().collect()
 }
 
-fn render_headline(text: String) -> impl IntoView {
-    view! { <span inner_html=render_headline_text(&Headline::new(text)).into_string()></span> }
+fn render_headline(text: String, is_failure: bool) -> impl IntoView {
+    let headline = Headline { is_failure, ..Headline::new(text) };
+    view! { <span inner_html=render_headline_text(&headline).into_string()></span> }
 }
 
 /// The time for today's runs, and the date for others.

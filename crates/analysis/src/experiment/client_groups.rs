@@ -11,6 +11,7 @@ use super::paired::{PairTests, PairedValues, TestedMetric};
 use super::test_results::MetricUnit;
 use crate::judgement::by_clients::{ChangedClients, VerdictsByClients};
 use crate::judgement::metric_choice::for_client_groups;
+use crate::judgement::sentence::mark_unconfirmed;
 use crate::judgement::trade_off::TradeOffEvidence;
 use crate::judgement::{
     ChosenMetric, EvidenceBuilder, Judgement, Metric, Policy, Statistic, judge,
@@ -123,7 +124,9 @@ impl GroupsOfVariants {
             is_throughput_apart: false,
             stale_share: None,
         };
-        let trade_off = trade_off.find().map(|it| it.describe(tests.variants.b));
+        let trade_off = trade_off
+            .find()
+            .map(|it| mark_unconfirmed(it.describe(tests.variants.b), it.figures()));
         Ok(JudgedGroups { metrics, changed_clients, judgement, trade_off })
     }
 }

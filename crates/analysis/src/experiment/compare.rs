@@ -32,7 +32,7 @@ use super::paired::{PairTests, PairedValues, TestedMetric, to_ratios};
 use super::test_results::{MetricUnit, PeriodCounts, VariantPercentileRatio};
 use crate::checks::Check;
 use crate::judgement::caveat::{Cause, Caveats};
-use crate::judgement::sentence::{describe_conclusion, describe_too_few_pairs};
+use crate::judgement::sentence::{describe_conclusion, describe_too_few_pairs, mark_unconfirmed};
 use crate::judgement::standings::Standings;
 use crate::judgement::work::{OutcomeShift, ResponseCounts, RunResponses};
 use crate::judgement::{
@@ -321,7 +321,9 @@ pub(super) fn describe_comparison(
         {
             describe_too_few_pairs(pairs as u32, needed)
         }
-        conclusion => describe_conclusion(conclusion, names, ""),
+        conclusion => {
+            mark_unconfirmed(describe_conclusion(conclusion, names, ""), conclusion.claims())
+        }
     }
 }
 

@@ -198,6 +198,11 @@ impl<'a> Conclusion<'a> {
         ))
     }
 
+    /// The changes that it states as facts.
+    pub fn claims(self) -> impl Iterator<Item = &'a JudgedMetric> {
+        self.findings().filter(move |_| matches!(self, Conclusion::Changed { .. }))
+    }
+
     /// The findings that it names.
     pub fn findings(self) -> impl Iterator<Item = &'a JudgedMetric> {
         let named = match self {

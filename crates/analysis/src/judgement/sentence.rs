@@ -5,7 +5,6 @@ use fwit_quantities::sides::Sides;
 use fwit_quantities::statistic::ValueUnit;
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_run_file::text_format::{format_percent, join_with_and};
-use serde::{Deserialize, Serialize};
 
 use super::conclusion::Conclusion;
 use super::evidence::{Basis, Estimate, Reason};
@@ -38,16 +37,22 @@ impl Reason {
     }
 }
 
-pub const UNCONFIRMED_END: &str = " (unconfirmed).";
-
-/// The end of a sentence that names these findings.
-pub fn sentence_end<'a>(mut findings: impl Iterator<Item = &'a JudgedMetric>) -> &'static str {
+/// Marks a sentence as unconfirmed if one of the figures that it names is.
+pub fn mark_unconfirmed<'a>(
+    sentence: String,
+    named: impl IntoIterator<Item = &'a JudgedMetric>,
+) -> String {
     // Shares of requests are counted, not estimated.
-    let is_unconfirmed = findings.any(|judged| {
+    let is_unconfirmed = named.into_iter().any(|judged| {
         judged.verdict.certainty() == Certainty::Unconfirmed
             && !judged.estimate.metric.counts_failures()
     });
-    if is_unconfirmed { UNCONFIRMED_END } else { "." }
+    if is_unconfirmed { add_remark(&sentence, "unconfirmed") } else { sentence }
+}
+
+/// In brackets, before the full stop.
+pub fn add_remark(sentence: &str, remark: &str) -> String {
+    format!("{} ({remark}).", sentence.trim_end_matches('.'))
 }
 
 /// `names` are those of the baseline and of the other side. `place` is empty, or a part of a sweep
@@ -56,10 +61,9 @@ pub fn describe_conclusion(conclusion: Conclusion, names: Sides<&str>, place: &s
     let Sides { baseline, candidate: name } = names;
     match conclusion {
         Conclusion::Changed { first, second } => format!(
-            "{}{place}{}{}",
+            "{}{place}{}.",
             describe_variant(name, first, ""),
             second.map(|second| describe_second(first, second)).unwrap_or_default(),
-            sentence_end(conclusion.findings())
         ),
         Conclusion::NotComparable(Reason::Responses(class), judged)
             if judged.estimate.metric.counts_failures() =>
@@ -179,34 +183,6 @@ fn describe_second(first: &JudgedMetric, second: &JudgedMetric) -> String {
             format!(", {}", second.describe(""))
         }
         _ => format!(", but {}", second.describe("")),
-    }
-}
-
-/// One short sentence, and an optional second line.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Headline {
-    pub text: String,
-    pub reason: String,
-}
-
-impl Headline {
-    pub fn new(text: impl Into<String>) -> Headline {
-        Headline { text: text.into(), reason: String::new() }
-    }
-
-    /// Begins the headline of a failed check, and is set in red.
-    pub const FAILED: &str = "Failed:";
-
-    /// The text after [`Headline::FAILED`]. `None` unless a check has failed.
-    pub fn failure(&self) -> Option<&str> {
-        self.text.strip_prefix(Headline::FAILED)
-    }
-
-    /// Adds a sentence to the second line.
-    pub fn add_reason(&mut self, sentence: Option<String>) {
-        if let Some(sentence) = sentence {
-            self.reason = format!("{} {sentence}", self.reason).trim_start().into();
-        }
     }
 }
 

@@ -7,7 +7,6 @@ use super::by_clients::{ChangedClients, NAMED_FACTOR};
 use super::conclusion::{Conclusion, most_important};
 use super::judge::{JudgedMetric, Judgement, Outcome};
 use super::metric::Metric;
-use super::sentence::sentence_end;
 use super::statistic::{Scope, Statistic};
 use crate::grouping::labels::capitalize_generated;
 use crate::run::client_groups::{ClientGroups, Requests, format_medians_ms};
@@ -231,8 +230,7 @@ impl<'a> TradeOff<'a> {
 
     /// Experiment files store this sentence. `name` is that of the candidate.
     pub fn describe(&self, name: &str) -> String {
-        let (name, end) = (capitalize_generated(name), sentence_end(self.figures()));
-        format!("{name}: {}{end}", describe_clauses(&self.named))
+        format!("{}: {}.", capitalize_generated(name), describe_clauses(&self.named))
     }
 }
 

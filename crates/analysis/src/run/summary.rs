@@ -12,7 +12,7 @@ use fwit_run_file::measurements::{Measurements, RunPhase};
 use fwit_stats::histogram::quantile_curve;
 use fwit_stats::sparse::SparseHistogram;
 
-use super::headline_warnings;
+use super::find_problems::find_problems;
 use super::heat_map::{self, build_log_histogram};
 use super::rough_percentiles::RoughPercentiles;
 use super::selection::RunSelection;
@@ -99,7 +99,7 @@ fn build_overview(
     let nodes = node_names(file);
     let total = row(None, None);
     let outages = super::outages::find_outages(file);
-    let headlines = headline_warnings::run_headline_warnings(file, &total, &outages);
+    let problems = find_problems(file, &total, &outages);
     let sums: Vec<OperationSecondStats> =
         file.series.seconds.iter().map(PerSecondRecord::sum_over_operations).collect();
     let seconds =
@@ -128,7 +128,7 @@ fn build_overview(
         faults: super::fault_phases::list_fault_phases(file, &RunSelection::default()),
         stages: super::stages::StageResults::from_run(file),
         seconds,
-        headlines,
+        problems,
         common_page: crate::checks::describe_common_page(file),
         inconclusive_reason: super::useless_responses::describe_useless_operation(file),
         clients: build_client_views(file, &used),

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::fault_phases::FaultPhases;
 use super::intervals::view::RunIntervalEstimates;
 use super::live_second::LiveSecond;
+pub use super::problem::RunProblem;
 use super::rough_percentiles::RoughPercentiles;
 use super::settings::{RunSettings, SettingsCache};
 use super::silent_nodes::SilentNodes;
@@ -110,8 +111,8 @@ pub struct RunView {
     pub distributions_by_kind: Vec<KindDistribution>,
     /// Latencies at the cluster over time.
     pub heat: LatencyHeatMap,
-    /// Warnings to show before all numbers, one sentence each.
-    pub headlines: Vec<String>,
+    /// The most important comes first.
+    pub problems: Vec<RunProblem>,
     /// Why the latencies say little, if nearly all responses to an operation were useless.
     #[serde(default)]
     pub inconclusive_reason: Option<String>,

@@ -220,7 +220,7 @@ fn a_comparison_of_routings_shows_them_side_by_side_and_names_the_cause_that_was
         let plans = routings(ExampleSettings { values, forwards_reads });
         for plans in [&plans[..2], &plans[..]] {
             let document = compare(plans).shortened_for_page();
-            let reason = &document.headline.reason;
+            let reason = &document.headline.reason();
             match cause {
                 Some(cause) => {
                     assert!(reason.starts_with(cause), "{values:?}: {:?}", document.headline);
@@ -252,7 +252,7 @@ fn a_fault_by_hand_in_one_run_is_a_caveat_and_leaves_the_cause_open() {
     files[1].faults.push(FaultResult { text, injected: 1, ..FaultResult::default() });
     let document = compare_files(&files[..2]);
     assert_eq!(caveat(&document).unwrap(), "A fault was injected by hand only in “sticky”.");
-    assert!(!document.headline.reason.contains("saturated"), "{:?}", document.headline);
+    assert!(!document.headline.reason().contains("saturated"), "{:?}", document.headline);
 }
 
 #[test]
@@ -267,5 +267,5 @@ fn an_outage_of_the_baseline_alone_comes_before_the_gains_of_the_other_run() {
     files[0].faults.push(FaultResult { text, injected: 1, ..FaultResult::default() });
     let headline = compare_files(&files).headline;
     assert!(headline.text.starts_with("Only “not sticky” had a"), "{headline:?}");
-    assert!(headline.reason.contains("A fault was injected by hand only in"), "{headline:?}");
+    assert!(headline.reason().contains("A fault was injected by hand only in"), "{headline:?}");
 }

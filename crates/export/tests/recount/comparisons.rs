@@ -60,7 +60,7 @@ pub fn compare(parts: &[&(RunFile, RunView)]) -> Compared {
 pub fn headline_of(table: &Comparison, runs: &[&RunView]) -> (String, Vec<JudgedMetric>) {
     let names = &Vec::from_iter((0..runs.len()).map(run_letter));
     let input = HeadlineInput { table, runs, whole_runs: runs, names, measure: Measure::Cluster };
-    let answer = comparison_answer(input, &mut Default::default());
+    let answer = comparison_answer(input, &mut Default::default(), false);
     (answer.headline.text, answer.findings)
 }
 

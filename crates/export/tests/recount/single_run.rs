@@ -300,5 +300,5 @@ fn a_freeze_of_fwit_is_not_an_outage() {
     file.version = 4;
     fwit_run_file::upgrade_run(&mut file);
     let run = build_run_view(&file);
-    assert_eq!((run.outages, run.headlines), (vec![], vec![]));
+    assert_eq!((run.outages, run.problems), (vec![], vec![]));
 }

@@ -4,8 +4,9 @@ use std::ops::Range;
 
 use fwit_analysis::checks;
 use fwit_analysis::run::client_groups::ClientGroups;
-use fwit_analysis::run::headline_warnings::build_headline_warnings;
+use fwit_analysis::run::find_problems::find_problems_so_far;
 use fwit_analysis::run::outages::{Outage, SecondActivity, find_outages_in};
+use fwit_analysis::run::problem::RunProblem;
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{
     LiveNode, LiveRunPhase, LiveSnapshot, PercentileVisibility, RecentFigures, RunFile, RunView,
@@ -45,11 +46,11 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         if view.file.window.measured_s > 0.0 && view.total.successes() + view.total.errors() > 0 {
             let mut measured = view.outages.clone();
             measured.retain(|outage| outage.until_s > view.file.window.warmup_s);
-            view.headlines = build_headline_warnings(&view.total, &view.file.errors, &measured);
+            view.problems = find_problems_so_far(&view.total, &view.file.errors, &measured);
         }
         let start_warning = self.run.start_warning();
         if let Some(warning) = &start_warning {
-            view.headlines.insert(0, warning.clone());
+            view.problems.insert(0, RunProblem::AtStart(warning.clone()));
         }
         let new = self.finished_seconds(&recorder, from_second, now);
         let new = new.map(|second| self.record_for_second(&recorder, second));

@@ -1,5 +1,6 @@
 //! An interrupted run is recovered from the data that was saved every five seconds.
 
+use fwit_analysis::run::problem::RunProblem;
 use fwit_analysis::run::recovery::{CHECKPOINT_OVERLAP_S, RunCheckpoint, recover_run};
 
 use super::*;
@@ -80,7 +81,7 @@ fn recovers_run_interrupted_in_warm_up() {
     let file = recover_run(&last.head, &parts).unwrap();
     assert_eq!(file.window.measured_s, 0.0);
     let (_, view) = run::read_run_with_view(&serde_json::to_vec(&file).unwrap()).unwrap();
-    assert_eq!(view.headlines, ["No request was measured."]);
+    assert_eq!(view.problems, [RunProblem::NothingMeasured]);
 }
 
 #[test]

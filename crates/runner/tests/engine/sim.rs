@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::run::intervals::regression::{self, RunWithView};
+use fwit_analysis::run::problem::RunProblem;
 use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::StopHandle;
@@ -433,9 +434,7 @@ fn two_leaders_get_a_warning() {
     let (mut file, view) =
         run_simulation(simulated_plan(preset_cluster("three regions"), true, 5.0));
     file.nodes.iter_mut().take(2).for_each(|node| node.leads = Some(true));
-    let headlines = fwit_analysis::run::summary::build_run_view(&file).headlines;
-    assert!(
-        view.headlines.is_empty() && headlines[0].starts_with("leader-far and near-1 each report"),
-        "{headlines:?}"
-    );
+    let problems = fwit_analysis::run::summary::build_run_view(&file).problems;
+    assert_eq!(view.problems, []);
+    assert_eq!(problems, [RunProblem::SeveralLeaders(vec!["leader-far".into(), "near-1".into()])]);
 }

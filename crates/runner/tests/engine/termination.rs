@@ -1,5 +1,6 @@
 //! How runs end, and how requests without a response are reported.
 
+use fwit_analysis::run::problem::RunProblem;
 use fwit_analysis::run::view::{HealthVerdict, Percentile};
 
 use super::*;
@@ -46,7 +47,8 @@ fn final_hang_appears_in_headline_and_percentiles() {
     // All nodes are used, so there are more connections than clients.
     plan.switches.disable_leader_stickiness = true;
     let (_, view) = run_on_fake_cluster(plan, &cluster, None);
-    assert_eq!(view.headlines, ["No request succeeded in the last 8 s of the measured time."]);
+    let [problem] = &view.problems[..] else { panic!("{:?}", view.problems) };
+    assert_eq!(problem.to_string(), "No request succeeded in the last 8 s of the measured time.");
     let service = view.total.service;
     let response = view.total.response;
     for summary in [service, response] {
@@ -137,7 +139,7 @@ fn headline_reports_that_every_request_failed() {
         plan.cluster.nodes.truncate(1);
         let (_, view) = run_on_fake_cluster(plan, &cluster, None);
         assert_eq!(view.total.successes(), 0);
-        let first = view.headlines.first().unwrap();
+        let first = view.problems[0].to_string();
         assert!(first.starts_with("Every request failed: ") && first.contains(cause), "{first}");
     }
 }
@@ -147,7 +149,7 @@ fn a_run_without_a_measured_request_has_no_verdict() {
     let cluster = FakeCluster::new(5.0);
     let (_, view) = run_on_fake_cluster(read_only_plan(12), &cluster, Some(Micros::from_secs(1.0)));
     assert_eq!(view.file.health.verdict, HealthVerdict::NotJudged);
-    assert_eq!(view.headlines, ["No request was measured."]);
+    assert_eq!(view.problems, [RunProblem::NothingMeasured]);
 }
 
 #[test]

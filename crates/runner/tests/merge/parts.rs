@@ -110,7 +110,7 @@ fn a_merged_run_is_an_ordinary_one_in_any_order() {
     // The merged run can be read like any other.
     let (read, view) = fwit_analysis::run::read_run_with_view(&json).unwrap();
     assert_eq!(read, file);
-    assert!(view.warnings.is_empty() && view.headlines.is_empty(), "{:?}", view.headlines);
+    assert!(view.warnings.is_empty() && view.problems.is_empty(), "{:?}", view.problems);
     assert_eq!((view.total.issued, view.file.subscribers.published), (issued, published));
     assert_eq!((view.clients.len(), view.clients[23].name.as_str()), (24, "entity-23"));
     let started: Vec<f64> = view.file.browsers.iter().map(|b| b.started_s).collect();
@@ -159,7 +159,7 @@ fn crashed_browser_is_reported_and_its_data_merged() {
         file.totals.values().chain(file.warmup_totals.values()).all(|c| c.outcomes_sum_to_issued())
     );
     assert_eq!(
-        view.headlines,
+        Vec::from_iter(view.problems.iter().map(ToString::to_string)),
         ["2 of 3 browsers disconnected or returned no result: browser 2 and 1 more. Rates are \
              lower by what is missing."]
     );

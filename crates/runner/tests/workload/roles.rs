@@ -2,6 +2,7 @@
 
 use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::comparison::Comparison;
+use fwit_analysis::run::problem::RunProblem;
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_plan::plan::ReadRouting;
@@ -132,7 +133,7 @@ fn an_address_that_leads_to_several_members_has_no_role() {
         let history = view.file.leadership.as_ref().unwrap();
         assert!(history.writes == 0 && history.spans.iter().all(|span| span.node.is_none()));
         assert_eq!(view.file.nodes[0].leads, None);
-        assert_eq!(view.headlines.iter().filter(|line| line.contains("members")).count(), 1);
+        assert!(view.problems.iter().any(|it| matches!(it, RunProblem::SharedAddress { .. })));
     }
 }
 

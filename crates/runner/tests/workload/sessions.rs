@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fwit_analysis::run::problem::RunProblem;
 use fwit_analysis::run::select::{RunSelection, build_selection_view};
 use fwit_analysis::run::summary::build_run_view;
 use fwit_run_file::health::HealthVerdict;
@@ -222,7 +223,11 @@ fn pauses_between_failures_belong_to_the_outage() {
     let yaml = "steps: [{get: /a, think: 3s}]\nload: {clients: 20, duration: 40s}";
     let view = build_run_view(&Scenario::from_short_form(yaml).run(&api).unwrap());
     // All clients fail after 15, 18, 21 and 24 s.
-    assert_eq!(view.headlines, ["No request succeeded for at least 10 s, from 0:15 on."]);
+    assert_eq!(view.problems, [RunProblem::Outage(view.outages[0])]);
+    assert_eq!(
+        view.problems[0].to_string(),
+        "No request succeeded for at least 10 s, from 0:15 on."
+    );
     assert_eq!(
         Vec::from_iter(view.outages.iter().map(|outage| (outage.from_s, outage.until_s))),
         [(15.0, 25.0)]

@@ -186,6 +186,31 @@ impl Finding<'_> {
         };
         named.into_iter().cloned().collect()
     }
+
+    /// The changes that it states as facts. It is unconfirmed if one of them is.
+    pub fn claims(&self) -> Vec<JudgedMetric> {
+        match self {
+            Finding::Change { conclusion, .. } | Finding::NoDifference(conclusion) => {
+                conclusion.claims().cloned().collect()
+            }
+            Finding::Best(_) => {
+                self.figures().into_iter().filter(|it| it.verdict.is_change()).collect()
+            }
+            Finding::NoneBest(advantages) => {
+                advantages.iter().map(|it| (*it.cost).clone()).collect()
+            }
+            Finding::AlsoInSweep(change) => vec![change.judged.clone()],
+            _ => self.figures(),
+        }
+    }
+
+    pub fn is_failed_check(&self) -> bool {
+        match self {
+            Finding::Check(problem) => problem.has_failed(),
+            Finding::FailedChecks { in_latest, .. } => *in_latest,
+            _ => false,
+        }
+    }
 }
 
 /// Groups that are behind no other.

@@ -4,7 +4,6 @@ use fwit_analysis::experiment::OverallVerdict;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
-use fwit_analysis::judgement::sentence::Headline;
 use fwit_analysis::judgement::series::JudgedStep;
 use fwit_analysis::judgement::standings::Standings;
 use fwit_analysis::judgement::{Conclusion, JudgedMetric, Reason};
@@ -15,6 +14,7 @@ use super::input::HeadlineInput;
 use super::ranking::steps::rank_trend;
 use super::ranking::{RankedFindings, rank_findings, rank_listed};
 use super::wording::{Names, describe_finding};
+use crate::headline::Headline;
 use crate::library::trend::{PlanChange, RunTrend};
 
 #[derive(Debug)]
@@ -33,51 +33,50 @@ pub struct ComparisonAnswer {
     pub standings: Vec<Standings>,
 }
 
-/// Removes from `caveats` what the headline says.
-pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer {
+/// Removes from `caveats` what the headline says. The page has the caveats beside the headline, so
+/// that on repeats stands for “(unconfirmed)” there.
+pub fn comparison_answer(
+    input: HeadlineInput,
+    caveats: &mut Caveats,
+    is_for_page: bool,
+) -> ComparisonAnswer {
+    const ON_REPEATS: [Cause; 2] = [Cause::Unrepeated, Cause::SingleRuns];
     let ranked = rank_findings(input, None, caveats);
-    let answer = to_answer(input, &ranked, caveats);
-    for finding in &ranked.findings {
-        if let Finding::Caveat(cause) = finding
-            && *cause != Cause::ClientDelay
-        {
-            caveats.remove(*cause);
-        }
-    }
     // The runs of each level are its repeats.
     if ranked.is_of_series {
-        caveats.remove(Cause::Unrepeated);
-        caveats.remove(Cause::SingleRuns);
+        ON_REPEATS.into_iter().for_each(|cause| caveats.remove(cause));
     }
     if let Some(Finding::Change { conclusion, .. }) = ranked.findings.first()
         && matches!(conclusion, Conclusion::NotComparable(Reason::Responses(_), _))
     {
         caveats.remove(Cause::OtherResponses);
     }
-    answer
+    let omits_mark = is_for_page && caveats.causes().any(|cause| ON_REPEATS.contains(&cause));
+    to_answer(input, &ranked, caveats, omits_mark)
 }
 
-/// The runs of `input` are the variants' periods together.
-pub(crate) fn experiment_answer(input: HeadlineInput, view: &ExperimentView) -> ComparisonAnswer {
-    to_answer(input, &rank_findings(input, Some(view), &view.caveats), &view.caveats)
+/// The same for an experiment. The runs of `input` are the variants' periods together.
+pub(crate) fn experiment_answer(
+    input: HeadlineInput,
+    view: &ExperimentView,
+    caveats: &mut Caveats,
+) -> ComparisonAnswer {
+    to_answer(input, &rank_findings(input, Some(view), caveats), caveats, false)
 }
 
 /// For runs that form no groups.
 pub(crate) fn list_headline(grouping: &Grouping, runs: &[&RunView]) -> Headline {
-    let names = Names { grouping, runs: &grouping.run_names(runs), caveats: &Caveats::default() };
-    to_headline(&rank_listed(grouping, runs), names)
+    plain_headline(&rank_listed(grouping, runs), grouping, &grouping.run_names(runs))
 }
 
 /// For one experiment at each of these values.
 pub fn headline_by_value(values: &[String], verdicts: &[OverallVerdict]) -> Headline {
     let grouping = &Grouping::of_single_runs(values.into());
-    let names = Names { grouping, runs: values, caveats: &Caveats::default() };
-    to_headline(&[Finding::VerdictsByValue(verdicts)], names)
+    plain_headline(&[Finding::VerdictsByValue(verdicts)], grouping, values)
 }
 
 pub fn trend_headline(trend: &RunTrend) -> Headline {
-    let Headline { text, reason } = headline_without_groups(&rank_trend(trend));
-    Headline { text: trend.labels.apply_to(&text), reason: trend.labels.apply_to(&reason) }
+    headline_without_groups(&rank_trend(trend)).map(|sentence| trend.labels.apply_to(sentence))
 }
 
 /// `run` names the first run at the new level, which `lasts` if the latest run still has it.
@@ -92,14 +91,24 @@ pub(crate) fn step_headline(
 }
 
 fn headline_without_groups(findings: &[Finding]) -> Headline {
-    let grouping = &Grouping::of_single_runs(Vec::new());
-    to_headline(findings, Names { grouping, runs: &[], caveats: &Caveats::default() })
+    plain_headline(findings, &Grouping::of_single_runs(Vec::new()), &[])
 }
 
-fn to_answer(input: HeadlineInput, ranked: &RankedFindings, caveats: &Caveats) -> ComparisonAnswer {
-    let names = Names { grouping: input.table.grouping, runs: input.names, caveats };
+fn to_answer(
+    input: HeadlineInput,
+    ranked: &RankedFindings,
+    caveats: &mut Caveats,
+    omits_mark: bool,
+) -> ComparisonAnswer {
+    let names = Names { grouping: input.table.grouping, runs: input.names, caveats, omits_mark };
+    let headline = to_headline(&ranked.findings, names);
+    for finding in &ranked.findings {
+        if let Finding::Caveat(cause) = finding {
+            caveats.remove(*cause);
+        }
+    }
     ComparisonAnswer {
-        headline: to_headline(&ranked.findings, names),
+        headline,
         findings: ranked.figures.clone(),
         is_of_step: ranked.is_of_series,
         is_of_check: matches!(ranked.findings.first(), Some(Finding::Check(_))),
@@ -110,8 +119,12 @@ fn to_answer(input: HeadlineInput, ranked: &RankedFindings, caveats: &Caveats) -
 }
 
 fn to_headline(findings: &[Finding], names: Names) -> Headline {
-    let mut sentences = findings.iter().flat_map(|finding| describe_finding(finding, names));
-    let mut headline = Headline::new(sentences.next().unwrap_or_default());
-    sentences.for_each(|sentence| headline.add_reason(Some(sentence)));
-    headline
+    let sentences = findings.iter().filter_map(|finding| describe_finding(finding, names));
+    let is_failure = findings.first().is_some_and(Finding::is_failed_check);
+    Headline { is_failure, ..sentences.collect() }
+}
+
+/// For findings without a table, which have no caveats.
+fn plain_headline(findings: &[Finding], grouping: &Grouping, runs: &[String]) -> Headline {
+    to_headline(findings, Names { grouping, runs, caveats: &Caveats::default(), omits_mark: false })
 }

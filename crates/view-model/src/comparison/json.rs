@@ -44,7 +44,7 @@ pub fn comparison_json(
     notes.extend(intervals.describe_problems(&[]));
     let answer = &match grouping.list {
         Some(_) => list_headline(grouping, runs).text,
-        None => comparison_answer(input, &mut caveats).headline.text,
+        None => comparison_answer(input, &mut caveats, false).headline.text,
     };
     let single_runs = single_runs_json(runs, intervals, control);
     fwit_plan::json::to_compact_string(&ComparisonJson { answer, single_runs, notes, groups })

@@ -3,7 +3,6 @@
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::comparison::Comparison;
-use fwit_analysis::judgement::sentence::Headline;
 use fwit_analysis::run::sample::sample_run_with_lost_node;
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{
@@ -17,6 +16,7 @@ use fwit_stats::random::RandomStream;
 use super::caveats::list_caveats;
 use super::headline::comparison_answer;
 use super::input::HeadlineInput;
+use crate::headline::Headline;
 
 fn run(clients: u32, [p50_ms, p99_ms, rate]: [f64; 3]) -> RunView {
     let mut view = RunView::new(RunFile::new(Default::default()));
@@ -221,7 +221,7 @@ fn answer(grouping: &Grouping, runs: &[&RunView]) -> (Headline, Caveats) {
     let table = &Comparison::new(grouping, runs, measure, Percentile::P50, None);
     let input = HeadlineInput { table, runs, whole_runs: runs, names, measure };
     let mut caveats = list_caveats(input);
-    (comparison_answer(input, &mut caveats).headline, caveats)
+    (comparison_answer(input, &mut caveats, false).headline, caveats)
 }
 
 fn headline(grouping: &Grouping, runs: &[RunView]) -> String {
@@ -263,7 +263,8 @@ fn the_largest_unproven_change_is_named() {
                 runs.push(view);
             }
         }
-        let Headline { text, reason, .. } = answer(&group(&runs), &Vec::from_iter(&runs)).0;
+        let headline = answer(&group(&runs), &Vec::from_iter(&runs)).0;
+        let (reason, text) = (headline.reason(), headline.text);
         let unproven = if not_found == 0 { &text } else { &reason };
         assert!(unproven.contains("pool") && !unproven.contains("cache"), "{text} {reason}");
     }
@@ -327,7 +328,8 @@ fn headline_names_a_worse_tail_and_a_missing_cell() {
 fn headline_of_one_curve_names_saturation_and_overload() {
     let runs = [(1, 100.0), (4, 395.0), (16, 400.0), (64, 250.0)]
         .map(|(clients, rate)| run(clients, [1.0, 1.0, rate]));
-    let (Headline { text, reason }, _) = answer(&group(&runs), &Vec::from_iter(&runs));
+    let (headline, _) = answer(&group(&runs), &Vec::from_iter(&runs));
+    let (reason, text) = (headline.reason(), headline.text);
     assert_eq!(text, "Throughput peaks at 400/s at 16 clients, with p50 1.00 ms.");
     assert_eq!(reason, "It is 250/s at 64 clients.");
 }
@@ -358,7 +360,8 @@ fn a_series_of_runs_gets_its_step() {
             view.file.started_at = format!("2026-01-{night:02}T02:00:00Z");
             view
         }));
-        let (Headline { text, reason }, _) = answer(&group(&runs), &Vec::from_iter(&runs));
+        let (headline, _) = answer(&group(&runs), &Vec::from_iter(&runs));
+        let (reason, text) = (headline.reason(), headline.text);
         format!("{text} {reason}")
     };
     assert_eq!(answer_with([1.0, 1.0, 1.4]), "Since “night 10”: p50 40 % slower. ");
@@ -379,7 +382,8 @@ fn a_series_keeps_its_order_and_names_a_change_of_plan_at_its_step() {
         view
     };
     let runs = Vec::from_iter((1..=14).rev().map(night));
-    let (Headline { text, reason }, _) = answer(&group(&runs), &Vec::from_iter(&runs));
+    let (headline, _) = answer(&group(&runs), &Vec::from_iter(&runs));
+    let (reason, text) = (headline.reason(), headline.text);
     assert_eq!(text, "Since “night 10”: p50 40 % slower.");
     assert_eq!(reason, "The plan changed there (Clients: 8 → 16).");
 }
@@ -415,10 +419,11 @@ fn leftover_keys_explain_more_conflicts() {
     let (headline, caveats) = answer(&group(&runs), &Vec::from_iter(&runs));
     assert!(headline.text.starts_with("Not comparable: conflicts rose from 15.0"), "{headline:?}");
     assert!(
-        headline.reason.ends_with("Use --cleanup.") && caveats.line(Cause::LeftoverKeys).is_none()
+        headline.reason().ends_with("Use --cleanup.")
+            && caveats.line(Cause::LeftoverKeys).is_none()
     );
     runs.iter_mut().for_each(|run| run.file.cleanup = Some(Default::default()));
-    assert_eq!(answer(&group(&runs), &Vec::from_iter(&runs)).0.reason, "");
+    assert_eq!(answer(&group(&runs), &Vec::from_iter(&runs)).0.reason(), "");
 }
 
 #[test]

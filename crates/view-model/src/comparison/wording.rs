@@ -6,7 +6,7 @@ use fwit_analysis::grouping::{Grouping, ListReason};
 use fwit_analysis::judgement::caveat::Caveats;
 use fwit_analysis::judgement::sentence::{
     describe_conclusion, describe_open_figures, describe_scope, describe_too_few_pairs,
-    describe_variant, sentence_end,
+    describe_variant, mark_unconfirmed,
 };
 use fwit_analysis::judgement::series::{JudgedStep, MIN_SERIES_LENGTH};
 use fwit_analysis::judgement::standings::Advantage;
@@ -41,14 +41,13 @@ pub(super) struct Names<'a> {
     pub grouping: &'a Grouping,
     pub runs: &'a [String],
     pub caveats: &'a Caveats,
+    /// Whether a caveat beside the sentences takes the place of “(unconfirmed)”.
+    pub omits_mark: bool,
 }
 
-/// Its sentences, which is usually one. There is none if it adds nothing.
-pub(super) fn describe_finding(finding: &Finding, names: Names) -> Vec<String> {
-    let of_candidate = |clauses: String| {
-        let end = sentence_end(finding.figures().iter());
-        format!("{}: {clauses}{end}", names.capitalized(CANDIDATE))
-    };
+/// `None` if it adds nothing.
+pub(super) fn describe_finding(finding: &Finding, names: Names) -> Option<String> {
+    let of_candidate = |clauses: String| format!("{}: {clauses}.", names.capitalized(CANDIDATE));
     let sentence = match finding {
         Finding::EndedEarly(problem) => condense_problem(problem),
         Finding::EmptyRun { run } => format!("“{}” has no requests to compare.", names.runs[*run]),
@@ -157,9 +156,8 @@ pub(super) fn describe_finding(finding: &Finding, names: Names) -> Vec<String> {
             format!("More even, but no client's {} are faster.", plural_of(scope))
         }
         Finding::AlsoInSweep(ChangeInRows { judged, extent }) => {
-            let (change, end) =
-                (judged.describe(qualifier_of(extent)), sentence_end([*judged].into_iter()));
-            format!("Also: {change}{}{end}", names.describe_extent(extent))
+            let change = judged.describe(qualifier_of(extent));
+            format!("Also: {change}{}.", names.describe_extent(extent))
         }
         Finding::ChangesInRow { row, group, changes } => {
             let [baseline, name] = [BASELINE, *group].map(|group| names.group(group));
@@ -207,7 +205,7 @@ pub(super) fn describe_finding(finding: &Finding, names: Names) -> Vec<String> {
             format!("Errors rose in {}.", join_some_with_and(&quoted, MAX_NAMED_OPERATIONS))
         }
         Finding::OpenFigures(conclusion, judgement) => {
-            return Vec::from_iter(describe_open_figures(*conclusion, judgement));
+            describe_open_figures(*conclusion, judgement)?
         }
         Finding::OtherLoad(SideEffect { dimension, values }) => {
             format!("Changed: {} {values}.", dimension.name)
@@ -222,9 +220,9 @@ pub(super) fn describe_finding(finding: &Finding, names: Names) -> Vec<String> {
         Finding::SuggestedPattern(pattern) => {
             format!("To group them, try the pattern {pattern} (--pattern).")
         }
-        Finding::Caveat(cause) => return Vec::from_iter(names.caveats.line(*cause).cloned()),
+        Finding::Caveat(cause) => names.caveats.line(*cause)?.clone(),
     };
-    vec![sentence]
+    Some(if names.omits_mark { sentence } else { mark_unconfirmed(sentence, &finding.claims()) })
 }
 
 impl<'a> Names<'a> {
@@ -325,7 +323,7 @@ impl<'a> Names<'a> {
             let place = if *is_in_other_rows { " elsewhere" } else { "" };
             text += &format!(", but {subject}{}{place}", judged.comparative());
         }
-        text + sentence_end([*first].into_iter())
+        text + "."
     }
 
     fn describe_winners(self, winners: &Winners) -> String {
@@ -351,8 +349,7 @@ impl<'a> Names<'a> {
             text +=
                 &format!("; {name} {} behind: {}", is_or_are(name), describe_for_all_clients(cost));
         }
-        let proven = gains.iter().filter(|judged| judged.verdict.is_change());
-        text + sentence_end(proven.chain(behind.iter().map(|(_, cost)| cost)))
+        text + "."
     }
 
     fn describe_stale(self, StaleShare { group, share }: StaleShare, names_group: bool) -> String {
@@ -367,9 +364,8 @@ impl<'a> Names<'a> {
             true => [format!("some clients' {}", metrics[0].subject()), "others".into()],
             false => metrics.map(|metric| metric.subject()),
         };
-        let end = sentence_end(advantages.iter().map(|it| &*it.cost));
         format!(
-            "None is best in everything: {first} leads in {of_first}, and {second} in {of_second}{end}"
+            "None is best in everything: {first} leads in {of_first}, and {second} in {of_second}."
         )
     }
 

@@ -214,7 +214,8 @@ fn build_document(mut input: ComparisonInput) -> Document {
     };
     let mut caveats = list_caveats(headline_input);
     add_caveats_of_view(&mut caveats, input, &table);
-    let answer = comparison_answer(headline_input, &mut caveats);
+    let is_for_page = matches!(input.tabs, BuiltTabs::Only(_));
+    let answer = comparison_answer(headline_input, &mut caveats, is_for_page);
 
     let shape = Shape::from_table(&table);
     let subject = Subject::of(input.runs);
@@ -235,7 +236,8 @@ fn build_document(mut input: ComparisonInput) -> Document {
     let series = series_of(&compared);
     let mut document = first_screen(&compared, series.as_ref(), caveats);
     if !input.are_capacity_searches() {
-        document = document.with_selection(input.selection, input.whole_runs);
+        let is_in_headline = !compared.answer.is_of_check;
+        document = document.with_selection(input.selection, input.whole_runs, is_in_headline);
     }
     document.with_tabs(tabs::list_tabs(&compared), input.tabs, &|tab| {
         tabs::sections_of(&compared, series.as_ref(), tab)
@@ -287,7 +289,7 @@ fn list_document(input: ComparisonInput, grouping: &Grouping) -> Document {
         let table = brief::list_table(grouping, input.runs, input.measure).into_block();
         vec![new_section(SectionLayout::Main, "summary", "Summary", vec![table])]
     };
-    document.with_selection(input.selection, input.whole_runs).with_tabs(
+    document.with_selection(input.selection, input.whole_runs, false).with_tabs(
         vec![ResultTab::Summary],
         input.tabs,
         &summary,
@@ -405,12 +407,10 @@ fn first_screen(compared: &Compared, series: Option<&RunTrend>, caveats: Caveats
 /// The answer with the reader's filter, the labels of endpoints, and what was changed.
 fn displayed_headline(compared: &Compared) -> Headline {
     let Compared { input, answer, labels, .. } = compared;
-    let mut headline = answer.headline.clone();
+    let mut headline = answer.headline.clone().map(|sentence| labels.apply_to(sentence));
     if !input.are_capacity_searches() && !answer.is_of_check {
-        name_filter(&mut headline, input.selection, input.whole_runs);
+        name_filter(&mut headline.text, input.selection, input.whole_runs);
     }
-    headline.text = labels.apply_to(&headline.text);
-    headline.reason = labels.apply_to(&headline.reason);
 
     if compared.shape != Shape::Sweep && !answer.is_of_step && answer.group != BASELINE {
         let grouping = compared.grouping();
@@ -419,13 +419,13 @@ fn displayed_headline(compared: &Compared) -> Headline {
             name: &grouping.names[group],
             runs: runs_by_group[group].iter().map(|run| input.whole_runs[*run]).collect(),
         });
-        // The page shows only the first sentence. Groups of clients and a failed check need it.
+        // The page shows only the first of them. Groups of clients and a failed check need it.
         let is_first = compared.shape == Shape::Pair
             && compared.subject != Subject::ClientGroups
             && !answer.is_of_check;
-        let reason = is_first.then(|| std::mem::take(&mut headline.reason));
-        headline.add_reason(describe_changes(&sides, grouping.names.len() > 2));
-        headline.add_reason(reason.filter(|reason| !reason.is_empty()));
+        let position = if is_first { 0 } else { headline.further.len() };
+        let changes = describe_changes(&sides, grouping.names.len() > 2);
+        headline.further.splice(position..position, changes);
     }
     headline
 }

@@ -101,7 +101,7 @@ fn build_document(
     ];
     let mut caveats = view.caveats.clone();
     caveats.add(Cause::StaleReads, describe_stale_variants(view));
-    let answer = answer_of(view, figures.table);
+    let answer = answer_of(view, figures.table, &mut caveats);
     let shown = board::shown_variant(view, &answer);
     let document = Document {
         keys: variant_styles(view),

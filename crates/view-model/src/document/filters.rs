@@ -1,6 +1,6 @@
 //! The filters that a run's document is built with.
 
-use fwit_analysis::judgement::sentence::Headline;
+use fwit_analysis::judgement::sentence::add_remark;
 use fwit_analysis::run::select::{RunSelection, SelectionView};
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
@@ -33,26 +33,24 @@ pub fn label_of_selection(selection: &RunSelection, whole_runs: &[&RunView]) -> 
 
 /// People quote headlines, so they name the filter.
 pub(super) fn name_filter(
-    headline: &mut Headline,
+    sentence: &mut String,
     selection: &RunSelection,
     whole_runs: &[&RunView],
 ) {
     if !selection.is_whole_run() {
-        let label = label_of_selection(selection, whole_runs);
-        headline.text =
-            format!("{} {}.", headline.text.trim_end_matches('.'), headline_suffix(&label));
+        *sentence = add_remark(sentence, &label_of_selection(selection, whole_runs));
     }
 }
 
 impl Document {
-    /// The facts name the filter if the headline does not.
+    /// The facts name the filter unless it `is_in_headline`.
     pub(super) fn with_selection(
         mut self,
         selection: &RunSelection,
         whole_runs: &[&RunView],
+        is_in_headline: bool,
     ) -> Document {
         let label = label_of_selection(selection, whole_runs);
-        let is_in_headline = self.headline.text.contains(&headline_suffix(&label));
         if !selection.is_whole_run() && !is_in_headline {
             self.facts.push(format!("showing {label}"));
         }
@@ -62,10 +60,4 @@ impl Document {
             ..self
         }
     }
-}
-
-/// Later steps may replace a headline that got this suffix, so only its final text tells whether
-/// the reader sees the filter.
-fn headline_suffix(label: &str) -> String {
-    format!("({label})")
 }

@@ -5,7 +5,6 @@
 //! them.
 
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
-use fwit_analysis::judgement::sentence::Headline;
 use fwit_chart::color::ColorName;
 use fwit_chart::legend_symbol::render_symbol_svg;
 use fwit_chart::scene::MarkerShape;
@@ -20,6 +19,7 @@ use super::{
     MetricTile, RowKind, StatusNote, TableCell, TextStyle,
 };
 use crate::comparison::compared_runs::{MAX_NAMED_GROUPS, RunStyle};
+use crate::headline::Headline;
 use crate::number_format::format_percent;
 use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
 use crate::run::nodes::NodeStatusRow;
@@ -469,7 +469,7 @@ pub fn headline_css_class(headline: &Headline) -> &'static str {
 }
 
 pub fn reason_css_class(headline: &Headline) -> &'static str {
-    if headline.reason.chars().count() > MAX_REASON_CHARS { "outcome is-long" } else { "outcome" }
+    if headline.reason().chars().count() > MAX_REASON_CHARS { "outcome is-long" } else { "outcome" }
 }
 
 pub fn render_headline_text(headline: &Headline) -> Markup {
@@ -480,7 +480,7 @@ pub fn render_headline_text(headline: &Headline) -> Markup {
 }
 
 pub fn render_reason(headline: &Headline) -> Markup {
-    html! { (Prose(&headline.reason)) }
+    html! { (Prose(&headline.reason())) }
 }
 
 /// The label of the button for the caveats. `None` if there are none.

@@ -11,6 +11,7 @@ use fwit_analysis::run::view::{
     Percentile, RunEndReason, RunFile, RunView,
 };
 use fwit_plan::plan::serialization::PlanFile;
+use fwit_run_file::text_format::join_sentences;
 
 use super::SectionLayout::{Folded, Main, Titled};
 use super::block::new_section;
@@ -24,8 +25,8 @@ use super::run::tabs::{
 use super::run::{self, ShownRun, list_caveats};
 use super::stats_table::latency_table;
 use super::{
-    Block, BuiltTabs, Cause, Caveats, ChartSync, Document, Headline, RunFilters, Section,
-    charts_block, hint_block, text_block,
+    Block, BuiltTabs, Cause, Caveats, ChartSync, Document, RunFilters, Section, charts_block,
+    hint_block, text_block,
 };
 use crate::charts::cluster::live_cluster_chart;
 use crate::charts::concurrency::concurrency_chart;
@@ -74,7 +75,7 @@ pub fn live_document(input: LiveInput, built: BuiltTabs) -> Document {
             .chain(input.next)
             .cloned()
             .collect(),
-        headline: Headline { text: live_headline(input), reason: live_reason(input) },
+        headline: [live_headline(input)].into_iter().chain(live_reason(input)).collect(),
         caveats,
         board: board::live_board(input),
         ..Document::new(&run.file.name, planned_facts(input), "")
@@ -213,25 +214,25 @@ fn longest_outage(run: &RunView) -> Option<&Outage> {
     run.outages.iter().max_by_key(|outage| outage.duration())
 }
 
-fn live_reason(input: LiveInput) -> String {
+fn live_reason(input: LiveInput) -> Option<String> {
     let run = &input.live.view;
-    if !run.headlines.is_empty() {
-        return run.headlines.join(" ");
+    if let Some(problems) = join_sentences(run.problems.iter().map(ToString::to_string)) {
+        return Some(problems);
     }
     if let Some(error) =
         ErrorGroup::most_frequent(&run.file.errors).filter(|_| run.total.errors() > 0)
     {
-        return format!(
-            "{} failed so far, most often with {}.",
-            format_count_with_noun(run.total.errors(), "request"),
+        let requests = format_count_with_noun(run.total.errors(), "request");
+        return Some(format!(
+            "{requests} failed so far, most often with {}.",
             error.text_and_node()
-        );
+        ));
     }
     if let Some(routing) = describe_routing(run) {
-        return routing;
+        return Some(routing);
     }
     let earlier = input.baseline.and_then(|(run, _)| describe_subject(run, input, "took"));
-    earlier.map(|figures| format!("In the previous run, {figures}.")).unwrap_or_default()
+    earlier.map(|figures| format!("In the previous run, {figures}."))
 }
 
 /// Reads and writes, or `None` for all requests.

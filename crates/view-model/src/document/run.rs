@@ -45,7 +45,6 @@ use crate::charts::capacity::latency_by_rate_chart;
 use crate::charts::over_time::TimeCharts;
 use crate::charts::timeline_marks::TimelineMarks;
 use crate::comparison::compared_runs::RunStyle;
-use crate::latency_format::percentile_cell;
 use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
 use crate::page::share_link_messages::omitted_data_message;
 use crate::page::view_state::ResultTab;
@@ -60,10 +59,11 @@ use crate::run::finding::RunFinding;
 use crate::run::flows::FIRST_ERROR_STATUS;
 use crate::run::import_source::{self, unavailable_views};
 use crate::run::nodes::shorten_name;
-use crate::run::ranking::{ClientDelay, find_failed_check, rank_run_findings};
+use crate::run::ranking::{
+    ClientDelay, find_failed_check, problems_beside_verdict, rank_run_findings,
+};
 use crate::run::stickiness::{BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE, stickiness_note};
-use crate::run::verdict::problems_beside_verdict;
-use crate::run::wording::describe_run_findings;
+use crate::run::wording::describe_finding;
 use crate::run::{messages, subscribers, verification};
 use crate::tone::ColorTone;
 
@@ -128,9 +128,11 @@ pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     let [first, second] = [(); 2].map(|()| lines.next().unwrap_or_default());
     let findings = Vec::from_iter(first.findings.iter().chain(&second.findings));
     let mut caveats = caveats_beside_findings(run, &findings);
-    let other_problems = lines.filter(|line| line.is_problem).map(|line| line.text);
-    caveats.add(Cause::OtherProblems, join_sentences(other_problems));
-    let [text, reason] = [&first, &second].map(|line| labels.apply_to(&line.text));
+    let other_problems = lines.filter(|line| matches!(line.findings[..], [RunFinding::Problem(_)]));
+    caveats.add(Cause::OtherProblems, join_sentences(other_problems.flat_map(|it| it.sentences)));
+    let is_failure = first.findings.first().is_some_and(RunFinding::is_failed_check);
+    let headline =
+        Headline { text: first.sentences.join(" "), further: second.sentences, is_failure };
     let has_groups = shown.selected.client_groups.is_known() && shown.measure == Measure::Cluster;
     if run.client_groups.has_groups() && !has_groups && shown.selection.nodes.len() != 1 {
         caveats.add(Cause::BlendedGroups, BLENDED_GROUPS_NOTE.to_owned());
@@ -141,13 +143,13 @@ pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     }
     Document {
         keys: vec![shown.style.clone()],
-        headline: Headline { text, reason },
+        headline: headline.map(|sentence| labels.apply_to(sentence)),
         caveats,
         board: board::run_board(&shown),
         faults: FaultChoice { names: faults::list_choices(&shown), shown: shown.fault },
         ..Document::new(&run.file.name, facts_beside_name(run), &run.file.started_at)
     }
-    .with_selection(&shown.selection, &[run])
+    .with_selection(&shown.selection, &[run], first.names_filter)
 }
 
 /// For Markdown and the terminal: the main table without its folded rows, the thresholds, and the
@@ -305,22 +307,21 @@ fn steps_table(search: &CapacityResult) -> DocumentTable {
 /// The first sentence of the document, for a list of runs. It leaves out the load generator's delay.
 pub fn run_headline(run: &RunView) -> String {
     let lines = answer_lines(&ShownRun::new(run, RunFilters::default()), None);
-    lines.into_iter().next().map(|line| line.text).unwrap_or_default()
+    lines.into_iter().next().map(|line| line.sentences.join(" ")).unwrap_or_default()
 }
 
 #[derive(Default)]
 struct AnswerLine<'a> {
-    text: String,
     findings: Vec<RunFinding<'a>>,
-    /// Whether it is one of the run's main warnings.
-    is_problem: bool,
+    sentences: Vec<String>,
+    names_filter: bool,
 }
 
 impl<'a> AnswerLine<'a> {
     fn new(run: &RunView, findings: impl IntoIterator<Item = RunFinding<'a>>) -> AnswerLine<'a> {
         let findings = Vec::from_iter(findings);
-        let text = describe_run_findings(run, &findings).unwrap_or_default();
-        AnswerLine { text, findings, is_problem: false }
+        let sentences = findings.iter().filter_map(|it| describe_finding(run, it)).collect();
+        AnswerLine { findings, sentences, names_filter: false }
     }
 }
 
@@ -337,34 +338,28 @@ fn answer_lines<'a>(shown: &ShownRun<'a>, delay: ClientDelay) -> Vec<AnswerLine<
         lines.push(AnswerLine::new(whole, rank_run_findings(whole, None).verdict));
     }
     let ranked = rank_run_findings(selected, delay);
-    let mut verdict = AnswerLine::new(selected, ranked.verdict);
-    verdict.text = headline_of_selection(shown, &verdict, ranked.states_only_medians);
+    let verdict = match ranked.verdict {
+        _ if shown.measure != Measure::Cluster && ranked.states_only_medians => {
+            Some(RunFinding::MedianOf(shown.measure))
+        }
+        // The problems of a whole run say more.
+        None if shown.selection.is_whole_run() => None,
+        None if selected.total.issued == 0 => Some(RunFinding::NothingSent),
+        None => Some(RunFinding::NothingSucceeded),
+        verdict => verdict,
+    };
+    let mut verdict = AnswerLine { names_filter: true, ..AnswerLine::new(selected, verdict) };
+    if let Some(sentence) = verdict.sentences.first_mut() {
+        name_filter(sentence, &shown.selection, &[whole]);
+    }
     lines.push(verdict);
-    let problem = |text| AnswerLine { text, is_problem: true, ..AnswerLine::default() };
-    lines.extend(problems_beside_verdict(whole).into_iter().map(problem));
+    let problems = problems_beside_verdict(whole).map(RunFinding::Problem);
+    lines.extend(problems.map(|problem| AnswerLine::new(whole, [problem])));
 
     let lasting = find_lasting_change(shown).map(RunFinding::LastingChange);
     lines.push(AnswerLine::new(selected, ranked.causes.into_iter().chain(lasting)));
-    lines.retain(|line| !line.text.is_empty());
+    lines.retain(|line| !line.sentences.is_empty());
     lines
-}
-
-/// The verdict on the selected part, for the selected latency, with the name of the filter.
-fn headline_of_selection(shown: &ShownRun, verdict: &AnswerLine, is_of_medians: bool) -> String {
-    let ShownRun { whole, selected, measure, .. } = *shown;
-    let text = if measure != Measure::Cluster && is_of_medians {
-        let median = percentile_cell(selected.total.latency(measure), Percentile::P50).text;
-        format!("The {} time is {median} ms (median).", measure.label())
-    } else if !verdict.findings.is_empty() || shown.selection.is_whole_run() {
-        verdict.text.clone()
-    } else if selected.total.issued == 0 {
-        "No request was sent.".into()
-    } else {
-        "No request succeeded.".into()
-    };
-    let mut headline = Headline::new(text);
-    name_filter(&mut headline, &shown.selection, &[whole]);
-    headline.text
 }
 
 /// The caveats of a finished run. They name the silent nodes that the `shown` findings leave out.

@@ -4,6 +4,7 @@ use fwit_analysis::checks::{
     Check, CheckKind, CheckStatus, describe_unchecked_cleanup, overall_status,
 };
 use fwit_analysis::judgement::health::health_without_caveats;
+use fwit_analysis::judgement::single_run::large_client_delay;
 use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::view::{
     HealthVerdict, Measure, Percentile, PercentileVisibility, RunView, StatsRow,
@@ -26,9 +27,9 @@ use crate::run::added_requests::describe_added_requests;
 use crate::run::checks::{self, SeriousFailure};
 use crate::run::errors::{UnlimitedFailures, advice_for_run};
 use crate::run::facts::run_setup_facts;
-use crate::run::ranking::rank_run_findings;
-use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict};
+use crate::run::ranking::{RankedRun, problems_beside_verdict, rank_run_findings};
 use crate::run::verification::RemainingData;
+use crate::run::wording::describe_run_findings;
 use crate::run::{messages, subscribers};
 use crate::tone::ColorTone;
 
@@ -44,13 +45,12 @@ pub struct RunSummary {
 
 pub fn run_summary(run: &RunView) -> RunSummary {
     let facts = run_setup_facts(run).into_iter().map(|fact| fact.text).collect();
-    let verdict = run_verdict(run);
-    let ranked = rank_run_findings(run, None);
+    let ranked = rank_run_findings(run, large_client_delay(run));
     let findings = Vec::from_iter(ranked.verdict.iter().chain(&ranked.causes));
     let caveats = caveats_beside_findings(run, &findings);
     RunSummary {
         head: Document {
-            notes: finding_blocks(run, verdict, &caveats),
+            notes: finding_blocks(run, &ranked, &caveats),
             ..Document::new(&run.file.name, facts, &run.file.started_at)
         },
         figures: figure_blocks(run),
@@ -59,15 +59,15 @@ pub fn run_summary(run: &RunView) -> RunSummary {
     }
 }
 
-fn finding_blocks(run: &RunView, verdict: RunVerdict, caveats: &Caveats) -> Vec<Block> {
+fn finding_blocks(run: &RunView, ranked: &RankedRun, caveats: &Caveats) -> Vec<Block> {
     let mut blocks = Vec::new();
     if let Some(limit) = caveats.line(Cause::Browser).cloned() {
         blocks.push(note_block(ColorTone::Warn, limit, Vec::new()));
     }
-    if !verdict.states_only_medians {
-        blocks.push(text_block(verdict.headline));
+    if !ranked.states_only_medians {
+        blocks.extend(describe_run_findings(run, &ranked.verdict).map(text_block));
     }
-    blocks.extend(verdict.cause.map(text_block));
+    blocks.extend(describe_run_findings(run, &ranked.causes).map(text_block));
     blocks.extend(rolling_table(run));
     blocks.extend(super::run::stages::stage_blocks(run));
     blocks
@@ -154,7 +154,7 @@ const CAUSES_OF_NOTES: [Cause; 4] =
     [Cause::LateResponses, Cause::ConnectTime, Cause::Stickiness, Cause::ReusedRows];
 
 fn list_warnings(run: &RunView, caveats: &Caveats) -> Vec<String> {
-    let mut warnings = problems_beside_verdict(run);
+    let mut warnings = Vec::from_iter(problems_beside_verdict(run).map(ToString::to_string));
     for (cause, line) in caveats.iter() {
         if !CAUSES_WITH_OWN_PLACE.contains(&cause) && !CAUSES_OF_NOTES.contains(&cause) {
             warnings.push(line.clone());

@@ -57,7 +57,7 @@ impl Document {
     pub fn text_lead(&self) -> Vec<Block> {
         let mut blocks = vec![
             Block::Text(TextStyle::Verdict, self.headline.text.clone()),
-            Block::Text(TextStyle::Lead, self.headline.reason.clone()),
+            Block::Text(TextStyle::Lead, self.headline.reason()),
         ];
         blocks.extend(self.brief.iter().cloned());
         blocks.extend(self.summary_blocks().filter(|_| self.brief.is_empty()));

@@ -219,7 +219,6 @@ fn steps_table(trend: &RunTrend, has_links: bool) -> Block {
 
 #[cfg(test)]
 mod tests {
-    use fwit_analysis::judgement::sentence::Headline;
     use fwit_analysis::run::sample::sample_run_file;
     use fwit_analysis::run::summary::build_run_view;
     use fwit_analysis::run::view::RunFile;
@@ -265,7 +264,7 @@ mod tests {
         let ending_with = |ms| document_of([23, 23, 23, 23, 23, 47, 47, 47, 47, ms].map(card));
         let back = ending_with(22);
         assert_eq!(back.headline.text, "The latest run is back: p50 22.0 ms.");
-        assert!(back.headline.reason.starts_with("At “Run 6”: p50 2.0× slower"), "{back:?}");
+        assert!(back.headline.reason().starts_with("At “Run 6”: p50 2.0× slower"), "{back:?}");
         assert_eq!(tiles(&back)[0], "Latency p50 of the last run: 22.0 ms");
         for still_slow in [47, 35].map(ending_with) {
             assert!(still_slow.headline.text.starts_with("Since “Run 6”"), "{still_slow:?}");
@@ -326,10 +325,12 @@ mod tests {
     #[test]
     fn only_a_failed_check_of_the_latest_run_takes_the_headline() {
         let failed = LibraryCard { has_failed_check: true, ..card(20) };
-        let Headline { text, reason } = document_of([card(20), failed.clone()]).headline;
+        let headline = document_of([card(20), failed.clone()]).headline;
+        let (reason, text) = (headline.reason(), headline.text);
         assert_eq!(text, "Failed: a check in 1 of 2 runs.");
         assert!(reason.starts_with("Finding a step takes 6 runs"), "{reason}");
-        let Headline { text, reason } = document_of([failed, card(20)]).headline;
+        let headline = document_of([failed, card(20)]).headline;
+        let (reason, text) = (headline.reason(), headline.text);
         assert!(text.starts_with("Finding a step takes 6 runs"), "{text}");
         assert_eq!(reason, "A check failed in 1 of 2 runs, but not in the latest.");
     }

@@ -52,7 +52,10 @@ pub fn watch_document(
     let headline = match is_over {
         true => Headline {
             text: "The run is over, or was ended.".into(),
-            reason: "It is saved where fwit was started; its file can be dropped here.".into(),
+            further: vec![
+                "It is saved where fwit was started; its file can be dropped here.".into(),
+            ],
+            is_failure: false,
         },
         false => Headline::new(capitalize(&progress_label(now))),
     };

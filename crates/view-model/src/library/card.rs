@@ -247,7 +247,7 @@ impl LibraryCard {
             missing_failures: view.total.missing_failures,
             figures: RunFigures::new(view, Measure::Cluster),
             warning_count: u32::try_from(
-                view.file.health.timing_warnings().len() + view.headlines.len().max(problems),
+                view.file.health.timing_warnings().len() + view.problems.len().max(problems),
             )
             .unwrap_or(u32::MAX),
             has_failed_check: view

@@ -103,7 +103,7 @@ pub fn test_headline(runs: &[LibraryCard]) -> String {
     let changes = describe_setup_changes(before, after);
     let plan_change = (!changes.is_empty()).then_some(PlanChange { changes, is_earlier: false });
     let headline = step_headline(&step, label_in_test(after, &after.name), true, plan_change);
-    format!("{} {}", headline.text, headline.reason).trim_end().into()
+    headline.to_line()
 }
 
 #[cfg(test)]

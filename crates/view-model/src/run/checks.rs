@@ -142,6 +142,10 @@ impl CheckProblem {
         Some(CheckProblem { check: worst.clone(), count: checks.iter().filter(is_same).count() })
     }
 
+    pub(crate) fn has_failed(&self) -> bool {
+        self.check.status == CheckStatus::Failed
+    }
+
     pub(crate) fn describe(&self) -> String {
         let CheckProblem { check, count } = self;
         let times = if *count > 1 { format!(", {count} times") } else { String::new() };

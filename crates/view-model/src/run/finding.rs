@@ -9,8 +9,8 @@ use fwit_analysis::judgement::single_run::{
 };
 use fwit_analysis::run::stages::StageResults;
 use fwit_analysis::run::view::{
-    CapacityResult, ErrorGroup, EventImpact, LeaderElection, NodeRecord, ThroughputRecovery,
-    WriteGap,
+    CapacityResult, ErrorGroup, EventImpact, LeaderElection, Measure, NodeRecord, RunProblem,
+    ThroughputRecovery, WriteGap,
 };
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::{FaultResult, RollingStep};
@@ -58,6 +58,9 @@ pub(crate) enum RunFinding<'a> {
     LastingChange(JudgedMetric),
 
     // Failures.
+    Problem(&'a RunProblem),
+    NothingSent,
+    NothingSucceeded,
     FailedPasses {
         flow: usize,
         step: &'a FlowStepResult,
@@ -85,6 +88,9 @@ pub(crate) enum RunFinding<'a> {
     /// With the most that the load generator has added to it, µs, if that is much.
     Speed(Speed<'a>, Option<(LoadGenerator, f64)>),
 
+    /// Of another time than the latency at the cluster.
+    MedianOf(Measure),
+
     // What explains it.
     ClientGroups(GroupFigures),
     SlowClients(SlownessCause),
@@ -93,6 +99,16 @@ pub(crate) enum RunFinding<'a> {
     Latency(LatencyExplanation<'a>),
     /// Their share of the requests.
     Preflights(f64),
+}
+
+impl RunFinding<'_> {
+    pub fn is_failed_check(&self) -> bool {
+        match self {
+            RunFinding::Serious(failure) => matches!(failure, SeriousFailure::IncorrectData(_)),
+            RunFinding::Check(problem) => problem.has_failed(),
+            _ => false,
+        }
+    }
 }
 
 #[derive(Clone, Copy)]

@@ -1,6 +1,6 @@
 //! Finds what a run shows, and puts the most important first.
 
-pub(super) mod faults;
+mod faults;
 mod passes;
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
@@ -12,7 +12,7 @@ use fwit_analysis::judgement::single_run::{
 use fwit_analysis::run::client_groups::Requests;
 use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::stages::LatencyRecovery;
-use fwit_analysis::run::view::{OperationKind, Percentile, RunView};
+use fwit_analysis::run::view::{OperationKind, Percentile, RunProblem, RunView};
 use fwit_quantities::units::Micros;
 
 use super::checks::{CheckProblem, SeriousFailure};
@@ -54,6 +54,12 @@ pub(crate) fn rank_run_findings(run: &RunView, delay: ClientDelay) -> RankedRun<
     ranked.causes.splice(..0, find_likely_cors_errors(run));
     ranked.causes.extend(find_preflights(run));
     ranked
+}
+
+/// Without the outages that the verdict on a fault already reports.
+pub(crate) fn problems_beside_verdict(run: &RunView) -> impl Iterator<Item = &RunProblem> {
+    let has_faults = !faults::find(run).is_empty();
+    run.problems.iter().filter(move |it| !(has_faults && matches!(it, RunProblem::Outage(_))))
 }
 
 /// A failed check that comes before the verdict, and its evidence. The verdict itself names a

@@ -3,7 +3,7 @@
 use fwit_analysis::judgement::single_run::large_client_delay;
 use fwit_analysis::run::view::RunView;
 
-use super::ranking::{faults, rank_run_findings};
+use super::ranking::rank_run_findings;
 use super::wording::describe_run_findings;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -29,15 +29,6 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         has_distant_leader: ranked.has_distant_leader,
         states_only_medians: ranked.states_only_medians,
     }
-}
-
-/// The run's main warnings, without the outages that the verdict on a fault already reports.
-pub(crate) fn problems_beside_verdict(run: &RunView) -> Vec<String> {
-    let mut problems = run.headlines.clone();
-    if !faults::find(run).is_empty() {
-        problems.retain(|line| run.outages.iter().all(|outage| outage.to_warning() != *line));
-    }
-    problems
 }
 
 #[cfg(test)]

@@ -9,7 +9,9 @@ use fwit_analysis::judgement::single_run::{
 };
 use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::silent_nodes::format_node_names;
-use fwit_analysis::run::view::{NodeRecord, OperationKind, RunView, ThroughputRecovery};
+use fwit_analysis::run::view::{
+    NodeRecord, OperationKind, Percentile, RunView, ThroughputRecovery,
+};
 use fwit_quantities::units::{Micros, capitalize};
 use fwit_run_file::faults::FaultResult;
 use fwit_run_file::flows::FlowStepResult;
@@ -23,6 +25,7 @@ use super::finding::{FaultEffect, KindMedians, RunFinding, Speed};
 use super::nodes::{Slowness, describe_election_outcome};
 use super::stages::{describe_recovery, describe_slowdown};
 use super::verification::describe_contradiction;
+use crate::latency_format::percentile_cell;
 use crate::number_format::{
     format_count_with_noun, format_elapsed, format_integer, format_ms, format_percent,
 };
@@ -35,7 +38,7 @@ pub(crate) fn describe_run_findings<'f, 'a: 'f>(
     join_sentences(findings.into_iter().filter_map(|finding| describe_finding(run, finding)))
 }
 
-fn describe_finding(run: &RunView, finding: &RunFinding) -> Option<String> {
+pub(crate) fn describe_finding(run: &RunView, finding: &RunFinding) -> Option<String> {
     Some(match finding {
         RunFinding::Serious(failure) => failure.headline(),
         RunFinding::Contradiction => {
@@ -92,6 +95,9 @@ fn describe_finding(run: &RunView, finding: &RunFinding) -> Option<String> {
             format!("Afterwards, {subject} are {change} ({name}).")
         }
 
+        RunFinding::Problem(problem) => problem.to_string(),
+        RunFinding::NothingSent => "No request was sent.".into(),
+        RunFinding::NothingSucceeded => "No request succeeded.".into(),
         RunFinding::FailedPasses { flow, step } => {
             let passes = &run.file.flows[*flow];
             let share = format_percent(passes.failed() as f64 / passes.ended() as f64);
@@ -135,6 +141,10 @@ fn describe_finding(run: &RunView, finding: &RunFinding) -> Option<String> {
             let delay = delay.map(|(generator, us)| describe_added_delay(generator, us));
             let delay = delay.map(|delay| format!("; {delay}")).unwrap_or_default();
             format!("{}{delay}.", describe_speed(run, speed)?)
+        }
+        RunFinding::MedianOf(measure) => {
+            let median = percentile_cell(run.total.latency(*measure), Percentile::P50).text;
+            format!("The {} time is {median} ms (median).", measure.label())
         }
 
         RunFinding::ClientGroups(groups) => groups.describe() + ".",

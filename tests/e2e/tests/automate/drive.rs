@@ -346,9 +346,9 @@ fn assert_run_survives_killed_browser(
     assert_eq!(whole, outcome.browsers.len() - 1);
     let view = summary::build_run_view(&outcome.file);
     assert!(
-        view.headlines[0].contains("browsers disconnected or returned no result"),
+        view.problems[0].to_string().contains("browsers disconnected or returned no result"),
         "{:?}",
-        view.headlines
+        view.problems
     );
     assert!(view.file.window.measured_s > cut[0], "the others went on");
     for (op, counts) in outcome.file.totals.iter().chain(&outcome.file.warmup_totals) {

@@ -146,7 +146,7 @@ fn slow_ci_job_passes_only_on_a_correct_cluster() {
         let failed: Vec<String> = junit.lines().filter(bad).filter_map(named).collect();
         let saved = fs::read(folder.path().join("run.fwit.json")).unwrap();
         let (_, view) = fwit_analysis::run::read_run_with_view(&saved).unwrap();
-        let first = view.headlines.join(" ");
+        let first = Vec::from_iter(view.problems.iter().map(ToString::to_string)).join(" ");
         println!("| {name} | {} | {} | {first} |", exit_code.unwrap_or(-1), failed.join(", "));
         assert_eq!(exit_code, Some(code), "{name}: {text}");
         assert_eq!(failed.is_empty(), code == 0, "{name}: {failed:?}");

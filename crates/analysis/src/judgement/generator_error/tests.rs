@@ -4,7 +4,7 @@ use fwit_quantities::sides::Sides;
 use fwit_run_file::warning::{WarningKind, WarningLevel};
 
 use super::*;
-use crate::judgement::sentence::{describe_conclusion, describe_open_figures};
+use crate::judgement::sentence::{describe_conclusion, describe_open_figures, mark_unconfirmed};
 use crate::judgement::{
     Conclusion, Estimate, EvidenceBuilder, Judgement, Outcome, Policy, Reason, RuleEvidence,
     RunProfile, Scope, judge, judge_rule,
@@ -52,9 +52,8 @@ fn judge_pair(runs: Sides<&RunView>, measure: Measure, estimates: &[Estimate]) -
 fn headline(judgement: &Judgement) -> String {
     let conclusion = Conclusion::new(&[judgement]);
     let open = describe_open_figures(conclusion, judgement).unwrap_or_default();
-    format!("{} {open}", describe_conclusion(conclusion, Sides::new("A", "B"), ""))
-        .trim_end()
-        .into()
+    let sentence = describe_conclusion(conclusion, Sides::new("A", "B"), "");
+    format!("{} {open}", mark_unconfirmed(sentence, conclusion.claims())).trim_end().into()
 }
 
 #[test]

@@ -66,8 +66,8 @@ fn headline(document: &Document) -> &str {
     &document.headline.text
 }
 
-fn reason(document: &Document) -> &str {
-    &document.headline.reason
+fn reason(document: &Document) -> String {
+    document.headline.reason()
 }
 
 fn differences(files: &[RunFile]) -> Vec<(String, String)> {
