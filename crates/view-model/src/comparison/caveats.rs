@@ -47,7 +47,8 @@ pub(crate) fn list_caveats(input: HeadlineInput) -> Caveats {
     add_differences_of_setup(&mut caveats, input);
     add_differences_of_work(&mut caveats, input);
     add_limits_of_table(&mut caveats, input);
-    caveats.add(Cause::ClientDelay, describe_client_delay(input));
+    let has_advice = caveats.line(Cause::Timing).is_some();
+    caveats.add(Cause::ClientDelay, describe_client_delay(input, has_advice));
     caveats
 }
 
@@ -595,9 +596,11 @@ fn advice_on_repeats(grouping: &Grouping, runs: &[&RunView]) -> String {
     }
 }
 
-/// The largest delay of a typical request, if it has affected a figure.
+/// The largest delay of a typical request, if it has affected a figure. Another caveat `has_advice`
+/// for a busy computer.
 fn describe_client_delay(
     HeadlineInput { table, runs, measure, .. }: HeadlineInput,
+    has_advice: bool,
 ) -> Option<String> {
     let mut changes = table.cells.iter().flatten().flat_map(|cell| &cell.judgement.metrics);
     if !changes.any(is_affected_by_delay) {
@@ -608,7 +611,7 @@ fn describe_client_delay(
     let delay = capitalize(&describe_added_delay(generator, delay_us));
     let advice = match generator {
         LoadGenerator::Browser => " “fwit serve --native” measures more precisely.",
-        LoadGenerator::Native => " Close other programs, or lower the load.",
+        LoadGenerator::Native if !has_advice => " Close other programs, or lower the load.",
         _ => "",
     };
     Some(format!("{delay} to a typical request.{advice}"))
