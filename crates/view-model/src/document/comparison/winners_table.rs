@@ -66,6 +66,9 @@ fn winner_cell(compared: &Compared, standings: &Standings) -> TableCell {
     let names =
         Vec::from_iter(standings.best().iter().map(|best| &compared.grouping().names[*best]));
     match standings.lead {
+        _ if standings.order.len() < 2 => {
+            TableCell::with_tone("nothing to compare", ColorTone::Faint)
+        }
         Lead::Nobody => TableCell::with_tone("no clear difference", ColorTone::Faint),
         Lead::TradeOff(_) => "none in everything".into(),
         Lead::Best(_) if names.len() == 1 => {
