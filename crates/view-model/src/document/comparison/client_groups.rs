@@ -3,6 +3,7 @@
 use fwit_analysis::judgement::by_clients::ChangedClients;
 use fwit_analysis::judgement::{Metric, Scope};
 use fwit_analysis::run::view::OperationKind;
+use fwit_analysis::run::view::RunView;
 
 use super::metrics::operations_of;
 use super::{BASELINE, Compared, ONLY_ROW};
@@ -168,7 +169,11 @@ impl Lines<'_> {
         for group in 0..figures.styles.len() {
             let mut cell = figures.value_cell(ONLY_ROW, group, &metric);
             if cell.is_dash() {
-                cell = TableCell::with_tone("not measured", ColorTone::Faint);
+                let is_complete = |run: &&RunView| run.file.left_out.is_empty();
+                let lacks_samples =
+                    metric.is_tail() && self.compared.input.whole_runs.iter().all(is_complete);
+                let reason = if lacks_samples { "too few requests" } else { "not measured" };
+                cell = TableCell::with_tone(reason, ColorTone::Faint);
             } else {
                 cell.text += if metric.is_latency() { " ms" } else { "×" };
             }
