@@ -232,9 +232,9 @@ fn statistics_table(
         number_column(variant_names.baseline),
         number_column(variant_names.candidate),
     ];
-    heads.extend(
-        ["change", "95 % CI", "p", "e-value", "margin (p of equivalence)"].map(number_column),
-    );
+    let tests =
+        [("change", 0), ("95 % CI", 1), ("p", 2), ("e-value", 3), ("margin (p of equivalence)", 4)];
+    heads.extend(tests.map(|(name, priority)| number_column(name).with_hide_priority(priority)));
     heads.push(text_column("verdict"));
     DocumentTable::new(label, heads, rows.collect()).into_block()
 }
