@@ -148,11 +148,11 @@ pub fn section_percentiles_or_rates(
     merge_into_sections(seconds).iter().map(positive_value).collect()
 }
 
-/// One stall may reach into this many sections.
-const SECTIONS_OF_STALL: usize = 2;
+/// A single section would have too few samples even for a bound.
+const SECTIONS_OF_LOWER_BOUND: usize = 2;
 
-/// For a percentile that single sections have too few samples for. The lower bound leaves out the
-/// slowest sections, so that it holds for most of the run. `None` if the run is too short or empty.
+/// For a percentile that single sections have too few samples for. The lower bound is that of the
+/// fastest sections, so that it holds for the whole run. `None` if the run is too short or empty.
 pub fn bounds_across_sections(seconds: &[SparseHistogram], p: f64) -> Option<Bounds> {
     if is_too_short(seconds) {
         return None;
@@ -166,7 +166,7 @@ pub fn bounds_across_sections(seconds: &[SparseHistogram], p: f64) -> Option<Bou
         Some(if is_hidden { Bounds::at_least(bounds.low) } else { bounds })
     };
     let whole = bounds_of(&sections)?;
-    let low = bounds_of(&sections[..SECTION_COUNT - SECTIONS_OF_STALL]).map_or(0.0, |it| it.low);
+    let low = bounds_of(&sections[..SECTIONS_OF_LOWER_BOUND]).map_or(0.0, |it| it.low);
     Some(Bounds { low: low.min(whole.low), ..whole })
 }
 

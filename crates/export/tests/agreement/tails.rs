@@ -111,6 +111,26 @@ fn a_slowdown_that_thins_out_the_requests_fails_its_rule() {
 }
 
 #[test]
+fn fewer_requests_never_make_a_slow_episode_fail_a_rule() {
+    for count in [400, 6_000] {
+        for slow_ms in [20_000..42_000, 30_000..LENGTH_MS] {
+            let random = &mut RandomStream::new(count, "episode", 0);
+            let runs = [0, 1].map(|side| {
+                run_of(side, count, |at_ms| {
+                    let factor = if side == 1 && slow_ms.contains(&at_ms) { 5.0 } else { 1.0 };
+                    (READ, random.lognormal(factor * MEDIAN_MS, 0.1))
+                })
+            });
+            assert_ne!(
+                statuses(&runs, &["p99 +50%"]),
+                [CheckStatus::Failed],
+                "{count}, {slow_ms:?}"
+            );
+        }
+    }
+}
+
+#[test]
 fn a_worse_tail_of_reads_is_named_beside_their_gain_although_writes_are_slower_still() {
     let runs = [(90.0, 160.0), (20.0, 800.0)].map(|(usual_ms, slow_ms)| {
         let mut index = 0;

@@ -106,7 +106,9 @@ impl BaselineChange {
         let [low, high] = estimate.interval.unwrap_or(self.section_ratio_range);
         let change = match high.is_finite() {
             true => {
-                format!("{} ({})", format_ratio_short(self.ratio), format_ratio_range(low, high))
+                let scope = if estimate.interval.is_some() { "" } else { " across the run" };
+                let range = format_ratio_range(low, high);
+                format!("{} ({range}{scope})", format_ratio_short(self.ratio))
             }
             false => format!("at least {}", format_ratio_short(low)),
         };
