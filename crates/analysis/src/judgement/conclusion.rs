@@ -338,12 +338,27 @@ impl Judgement {
     /// `None` if the `named` figures have a slower latency, which usually takes the tail along, or
     /// more failures, which matter more.
     pub fn worse_tail_besides(&self, named: &[JudgedMetric]) -> Option<&JudgedMetric> {
-        let is_worse = |judged: &&JudgedMetric| judged.verdict.outcome() == Outcome::Worse;
-        let mut costs = named.iter().filter(is_worse).map(|judged| &judged.estimate.metric);
-        if costs.any(|metric| metric.is_latency() || metric.counts_failures()) {
-            return None;
-        }
-        most_important(self.nameable().filter(is_worse).filter(|it| it.estimate.metric.is_tail()))
+        most_important(
+            self.tails_besides(named).filter(|it| it.verdict.outcome() == Outcome::Worse),
+        )
+    }
+
+    /// The same for a tail that looks far worse, without a proof.
+    pub(super) fn doubtful_tail_besides(&self, named: &[JudgedMetric]) -> Option<&JudgedMetric> {
+        let tails = self.tails_besides(named);
+        most_important(tails.filter(|it| it.may_be_noise() && !it.estimate.looks_better()))
+    }
+
+    fn tails_besides<'a>(
+        &'a self,
+        named: &[JudgedMetric],
+    ) -> impl Iterator<Item = &'a JudgedMetric> {
+        let is_covered = named.iter().any(|JudgedMetric { estimate, verdict }| {
+            verdict.outcome() == Outcome::Worse
+                && (estimate.metric.is_latency() || estimate.metric.counts_failures())
+        });
+        self.nameable()
+            .filter(move |it| !is_covered && it.estimate.metric.is_tail() && !named.contains(it))
     }
 
     /// An unproven change that is too large to omit when a variant is called the best.

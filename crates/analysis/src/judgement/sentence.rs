@@ -153,10 +153,17 @@ pub fn describe_open_figures(conclusion: Conclusion, judgement: &Judgement) -> O
         Conclusion::Undecided if judgement.has_only_mean_latencies() => {
             return Some("Only mean latencies are known, so tails are not compared.".into());
         }
-        _ => return describe_masked(judgement, ""),
+        Conclusion::Undecided => {
+            return describe_masked(judgement, "").or_else(|| describe_thin_tails(judgement));
+        }
+        _ => {
+            let tail =
+                judgement.doubtful_tail_besides(&Vec::from_iter(conclusion.findings().cloned()));
+            return tail.map(describe_undecided).or_else(|| describe_masked(judgement, ""));
+        }
     };
     if let Some(judged) = judgement.possible_regression() {
-        return Some(format!("Undecided: {}, {}.", judged.describe(""), judged.doubt()));
+        return Some(describe_undecided(judged));
     }
     if let Some(sentence) = describe_masked(judgement, "") {
         return Some(sentence);
@@ -174,6 +181,17 @@ pub fn describe_open_figures(conclusion: Conclusion, judgement: &Judgement) -> O
     }
     // A value is also missing if a tool has rounded it to zero on both sides.
     (!names.is_empty()).then(|| format!("The data allows no verdict on {}.", join_with_and(&names)))
+}
+
+fn describe_undecided(judged: &JudgedMetric) -> String {
+    format!("Undecided: {}, {}.", judged.describe(""), judged.doubt())
+}
+
+fn describe_thin_tails(judgement: &Judgement) -> Option<String> {
+    let broad = judgement.metrics.iter().filter(|it| it.is_broad()).map(|it| &it.estimate);
+    let thin = broad.filter(|it| it.basis == Basis::TooFewSamples && it.metric.is_tail());
+    let names = Vec::from_iter(thin.map(|it| &it.metric.name));
+    (!names.is_empty()).then(|| format!("Too few requests to compare {}.", join_with_and(&names)))
 }
 
 fn describe_second(first: &JudgedMetric, second: &JudgedMetric) -> String {
