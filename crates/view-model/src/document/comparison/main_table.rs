@@ -384,8 +384,18 @@ fn group_headers(compared: &Compared, metrics: &[Metric]) -> Vec<ColumnHeader> {
     let table = compared.figures.table;
     let heading = if table.grouping.is_by_single_run { "Run" } else { "Group" };
     let mut headers = vec![ColumnHeader { is_never_cut: true, ..text_column(heading) }];
+    // A narrow table keeps a tail that has changed, in place of a throughput that has not.
+    let has_changed = |metric: &Metric| {
+        let mut cells = table.cells.iter().flatten();
+        cells.any(|cell| cell.judged(metric).is_some_and(|judged| judged.verdict.is_change()))
+    };
+    let keeps_tail = metrics.iter().any(|metric| metric.is_tail() && has_changed(metric));
     for metric in metrics {
-        let is_spare = metric.is_tail() && metric.statistic != table.displayed;
+        let is_spare = match metric.statistic {
+            statistic if statistic == table.displayed || has_changed(metric) => false,
+            Statistic::Throughput => keeps_tail,
+            _ => metric.is_tail(),
+        };
         let hide_priority = u8::from(is_spare);
         let value = match unit_label(metric) {
             PER_SECOND if !table.is_of_capacities() => number_column(PER_SECOND_IN_WORDS),
