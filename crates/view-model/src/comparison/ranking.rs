@@ -291,6 +291,10 @@ fn explain_conclusion<'a>(
     if let Conclusion::NotComparable(reason, _) = conclusion {
         return caveat(Cause::explaining(reason));
     }
+    // The medians of groups of clients explain no change of a tail.
+    if conclusion.claims().next().is_some_and(|it| it.estimate.metric.is_tail()) {
+        return Vec::new();
+    }
     let of_groups = causes::find_client_groups(input);
     match conclusion {
         Conclusion::Masked(..) if of_groups.is_empty() => caveat(Some(Cause::ClientDelay)),
