@@ -114,7 +114,8 @@ fn each_stage_of_the_command_line_gets_a_row() {
         "--stage 10s:100/s --stage 30s:100/s --stage 5s:800/s --stage 5s:100/s --stage 1m:100/s";
     let text = run_line(folder.path(), &format!("run 'busy leader' --sim --no-save {spike}")).text;
     assert!(
-        text.contains("slower in stage 4 (800 → 100/s) than in stage 2. The median recovered"),
+        text.contains("ended in stage 4 (800 → 100/s) were")
+            && text.contains("slower than in stage 2. The median recovered"),
         "{text}"
     );
     let refused = run_line(folder.path(), "run plan.yaml --stage 1s:2 --stage 1s:2/s");

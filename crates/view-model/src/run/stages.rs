@@ -30,13 +30,13 @@ pub(super) fn describe_slowdown(run: &RunView, results: &StageResults) -> Option
     let (slow, usual) = (&results.stages[slowdown.stage], &results.stages[results.baseline?]);
     let tail = match slowdown.percentile {
         Percentile::P50 => String::new(),
-        tail => format!(" at {}", tail.statistic().name()),
+        tail => format!(" ({})", tail.statistic().name()),
     };
     Some(capitalize(&format!(
-        "{subject} were {}{tail} in stage {} ({}{unit}) than in stage {}.",
-        describe_ratio(slowdown.ratio, ChangeWording::Latency),
+        "{subject} that ended in stage {} ({}{unit}) were {}{tail} than in stage {}.",
         slow.number,
         format_levels(slow),
+        describe_ratio(slowdown.ratio, ChangeWording::Latency),
         usual.number
     )))
 }
