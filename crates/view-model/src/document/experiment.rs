@@ -15,6 +15,7 @@ use fwit_quantities::sides::Sides;
 
 pub use self::board::{pair_charts_block, tested_percentiles};
 use super::SectionLayout::{self, Folded, Main, Titled};
+use super::StatusNote;
 use super::block::new_section;
 use super::chart_blocks::{TAB_CHART_HEIGHT, chart_block};
 use super::client_dots::clients_block;
@@ -428,7 +429,13 @@ fn summary_blocks(
         CheckKind::Comparison | CheckKind::BenchmarkNumbers => check.is_failed_or_unchecked(),
         kind => !kind.applies_to_every_run() || check.status != CheckStatus::Passed,
     };
-    blocks.extend(checks_summary_note(&checks).filter(|_| checks.iter().any(is_notable)));
+    let mut note = checks_summary_note(&checks).filter(|_| checks.iter().any(is_notable));
+    if let Some(Block::Note(StatusNote { line, .. })) = &mut note
+        && checks.len() < view.checks.len()
+    {
+        line.insert_str(0, "Apart from the comparison: ");
+    }
+    blocks.extend(note);
     blocks.extend(view.own_keys.clone().map(hint_block));
     blocks
 }
