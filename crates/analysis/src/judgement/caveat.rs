@@ -193,7 +193,7 @@ impl Cause {
             Cause::LeftoverKeys => "test keys were not deleted",
             Cause::OtherResponses => "different responses",
             Cause::UselessResponses => "useless responses",
-            Cause::Errors => "latencies leave out fast errors",
+            Cause::Errors => "some requests failed",
             Cause::FailuresInLatency => "latencies include errors",
             Cause::Timing => "timing may be inaccurate",
             Cause::Clocks => "different clocks",

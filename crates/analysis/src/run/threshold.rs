@@ -347,6 +347,9 @@ fn find_reservation(
         _ if statistic.is_latency() && row.latency(measure).count == 0 => {
             Some(Reservation::NoSuccess)
         }
+        Statistic::Mean if row.latency(measure).censored.is_some_and(|it| it.above_mean.0 > 0) => {
+            Some(Reservation::AmongUnsuccessful)
+        }
         _ if row.is_lower_bound(statistic, measure) => Some(Reservation::AmongUnsuccessful),
         Statistic::ERRORS => row.missing_failures.map(|_| Reservation::MissingFailures),
         Statistic::OUTAGE if could_fail => {
