@@ -112,7 +112,11 @@ fn build_variant_view(
     VariantView {
         name: variant.name.clone(),
         changes,
-        run: merge_periods(&periods, &variant.name).as_ref().map(summary::build_run_view),
+        // Periods have no environment of their own, which says what has sent the load.
+        run: merge_periods(&periods, &variant.name).map(|mut run| {
+            run.environment.clone_from(&file.environment);
+            summary::build_run_view(&run)
+        }),
     }
 }
 
