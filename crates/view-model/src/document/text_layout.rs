@@ -2,9 +2,9 @@
 
 use fwit_quantities::units::capitalize;
 
-use super::Document;
 use super::block::{Block, Section, TextStyle, hint_block};
 use super::rough_legend::add_rough_value_legend;
+use super::{Document, DocumentTable};
 use crate::page::view_state::ResultTab;
 
 /// Separates the names in the title of a comparison.
@@ -77,7 +77,13 @@ impl Document {
         let tiles =
             Block::Tiles(self.board.iter().flat_map(|column| column.tiles.clone()).collect());
         let figures = (!self.brief.is_empty()).then(|| {
-            ("Figures".into(), [tiles].into_iter().chain(self.summary_blocks()).collect())
+            let is_in_brief = |table: &DocumentTable| {
+                self.brief.iter().any(|shown| matches!(shown, Block::Table(it) if it == table))
+            };
+            let further = self
+                .summary_blocks()
+                .filter(|it| !matches!(it, Block::Table(table) if is_in_brief(table)));
+            ("Figures".into(), [tiles].into_iter().chain(further).collect())
         });
         let others = self
             .sections
