@@ -49,8 +49,7 @@ fn columns(list: &FigureList) -> Columns<'_, Figure> {
     }
     columns.add("is_approximate", |it| it.is_approximate.to_string());
     columns.add("verdict", |it| it.outcome.map_or("", verdict_name).into());
-    columns
-        .add("measure", |it| if it.metric.is_latency() { list.measure.name() } else { "" }.into());
+    columns.add("measure", |it| if it.metric.is_latency() { it.measure.name() } else { "" }.into());
     columns
 }
 

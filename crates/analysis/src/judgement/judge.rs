@@ -108,7 +108,7 @@ impl JudgedMetric {
     }
 
     /// Whether B measured worse by more than the margin, proven or not.
-    pub(crate) fn looks_like_regression(&self) -> bool {
+    pub fn looks_like_regression(&self) -> bool {
         let Estimate {
             metric, ratio, values: Sides { baseline: before, candidate: after }, ..
         } = &self.estimate;

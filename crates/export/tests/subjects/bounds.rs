@@ -1,5 +1,6 @@
 //! Short stages, inexact outages and rare passes are compared by their bounds.
 
+use fwit_analysis::judgement::Outcome;
 use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_quantities::units::Micros;
 use fwit_test_support::rest_api::RestApi;
@@ -57,7 +58,9 @@ fn compared_runs_have_rows_for_their_stages() {
         let document = compare(&runs.each_ref(), BuiltTabs::All);
         let rows_in = |blocks: &[Block]| {
             let tables = blocks.iter().filter_map(|block| match block {
-                Block::Table(table) if table.headers[0].text == "Stage" => Some(table.rows.clone()),
+                Block::Table(table) if table.headers[0].text.starts_with("Stage") => {
+                    Some(table.rows.clone())
+                }
                 _ => None,
             });
             let texts = |row: Vec<TableCell>| Vec::from_iter(row.into_iter().map(|it| it.text));
@@ -73,6 +76,11 @@ fn compared_runs_have_rows_for_their_stages() {
     let changed = Vec::from_iter(paired.iter().filter(|row| row[3].ends_with("slower")));
     assert_eq!(changed[0][..3], ["2 (12/s): p50, ms", "22.0", "102"], "{paired:?}");
     assert!(paired[0][0].starts_with("1 ") && !changed.contains(&&paired[0]), "{paired:?}");
+    let spikes = [run_with_spike(6, |_| 20), run_with_spike(6, |_| 100)];
+    let listed = compare(&spikes.each_ref(), BuiltTabs::Figures).figures.unwrap().figures;
+    let of_peak = listed.iter().filter(|it| it.metric.name == "stage 2 p50");
+    let of_peak = of_peak.map(|it| ((it.typical.unwrap() / 1e3).round(), it.outcome));
+    assert_eq!(Vec::from_iter(of_peak), [(22.0, None), (102.0, Some(Outcome::Worse))]);
     let apart = stage_rows([run_with_spike(6, |_| 20), run_with_spike(9, |_| 20)]);
     assert_eq!(Vec::from_iter(apart.iter().map(Vec::len)), [3, 3]);
 }

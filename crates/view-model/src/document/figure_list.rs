@@ -7,8 +7,6 @@ use fwit_analysis::run::view::Measure;
 pub struct FigureList {
     /// The names of what tells the runs apart.
     pub dimensions: Vec<String>,
-    /// The kind of all latencies.
-    pub measure: Measure,
     /// Empty if the figures are of whole runs.
     pub filter: String,
     pub figures: Vec<Figure>,
@@ -26,6 +24,8 @@ pub struct Figure {
     /// Of all requests of the group. `None` unless it is exact.
     pub error_share: Option<f64>,
     pub metric: Metric,
+    /// Which time a latency is of.
+    pub measure: Measure,
     pub typical: Option<f64>,
     /// The lowest and the highest value of the repeats.
     pub range: Option<[f64; 2]>,

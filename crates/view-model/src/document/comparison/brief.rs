@@ -243,7 +243,7 @@ pub(super) fn brief_blocks(compared: &Compared) -> Vec<Block> {
     let Some(table) = brief_table(compared) else { return Vec::new() };
     let mut blocks = vec![with_endpoint_labels(table, &compared.labels)];
     blocks.extend(throughput_table(compared).map(DocumentTable::into_block));
-    blocks.extend(stage_blocks(compared));
+    blocks.extend(stage_blocks(compared.input, &compared.figures));
     let grouping = compared.grouping();
     if grouping.apart.len() <= MAX_RUNS_APART_IN_TEXT {
         blocks.extend(runs_apart_blocks(grouping, compared.input.measure));

@@ -1,11 +1,13 @@
 //! Lists what the tiles and tables of a comparison show, from the same values and verdicts.
 
 use fwit_analysis::grouping::{Dimension, Grouping};
+use fwit_analysis::judgement::phases::compare_phases;
 use fwit_analysis::judgement::{Basis, Certainty, JudgedMetric, Metric};
 use fwit_analysis::run::view::Measure;
 
 use super::all_metrics::AllMetrics;
-use super::{BASELINE, ComparisonInput};
+use super::stage_tables::{PairedStage, pair_stages};
+use super::{BASELINE, ComparisonInput, ONLY_ROW};
 use crate::comparison::figures::{Figures, error_metric};
 use crate::document::figure_list::{ChangeTest, Figure, FigureChange, FigureList};
 use crate::document::{Document, label_of_selection};
@@ -26,20 +28,35 @@ pub(super) fn document_of_figures(
     // The table of single runs has no dimensions.
     let Grouping { dimensions, .. } = input.grouping.unwrap_or(grouping);
     let dimensions = Vec::from_iter(dimensions.iter().flat_map(Dimension::members));
+    let values_of = |run: usize| Vec::from_iter(dimensions.iter().map(|it| it.values[run].clone()));
     let mut listed = Vec::new();
     for metrics in &lists {
         for (row, of_row) in grouping.rows.iter().enumerate() {
             for (group, runs) in of_row.runs.iter().enumerate() {
                 let Some(&first_run) = runs.first() else { continue };
-                let values =
-                    Vec::from_iter(dimensions.iter().map(|it| it.values[first_run].clone()));
-                listed.extend(metrics.iter().map(|it| figure(&figures, row, group, it, &values)));
+                let values = values_of(first_run);
+                listed.extend(
+                    metrics.iter().map(|it| figure(&figures, row, group, (it, measure), &values)),
+                );
+            }
+        }
+    }
+    for paired in pair_stages(input, &figures) {
+        for metric in paired.metrics() {
+            for (group, runs) in grouping.rows[ONLY_ROW].runs.iter().enumerate() {
+                let whole = figure(
+                    &figures,
+                    ONLY_ROW,
+                    group,
+                    (&metric, paired.measure),
+                    &values_of(runs[0]),
+                );
+                listed.push(figure_of_stage(whole, &paired, group));
             }
         }
     }
     let list = FigureList {
         dimensions: dimensions.iter().map(|dimension| dimension.name.clone()).collect(),
-        measure,
         filter: label_of_selection(input.selection, input.whole_runs),
         figures: listed,
     };
@@ -75,7 +92,7 @@ fn figure(
     figures: &Figures,
     row: usize,
     group: usize,
-    metric: &Metric,
+    (metric, measure): (&Metric, Measure),
     dimension_values: &[String],
 ) -> Figure {
     let grouping = figures.table.grouping;
@@ -92,12 +109,32 @@ fn figure(
         failed_runs: cell.failed_runs,
         error_share: cell.error_share.filter(|_| cell.errors.is_exact()),
         metric: metric.clone(),
+        measure,
         typical: value.typical,
         range: value.range(),
         is_lower_bound: value.is_lower_bound,
         is_approximate: is_rough && value.typical.is_some(),
         change: judged.and_then(change_of),
         outcome: judged.filter(|_| !is_blended).map(|judged| judged.verdict.outcome()),
+    }
+}
+
+/// Narrows the figure of a `whole` run to a stage.
+fn figure_of_stage(whole: Figure, paired: &PairedStage, group: usize) -> Figure {
+    let PairedStage { stage, flow, measure, phases } = paired;
+    let phase = if group == BASELINE { phases.baseline } else { phases.candidate };
+    let found = whole.metric.value_in_section(&phase.total, *measure);
+    let judged = compare_phases(&whole.metric, *measure, *phases).filter(|_| group != BASELINE);
+    let name = format!("stage {} {flow}{}", stage.number, whole.metric.name);
+    Figure {
+        metric: Metric { name, ..whole.metric },
+        typical: found.map(|it| it.value),
+        range: found.map(|it| [it.value; 2]),
+        is_lower_bound: false,
+        is_approximate: found.is_some_and(|it| it.is_rough),
+        change: judged.as_ref().and_then(change_of),
+        outcome: judged.map(|it| it.verdict.outcome()),
+        ..whole
     }
 }
 

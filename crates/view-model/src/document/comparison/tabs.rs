@@ -118,7 +118,7 @@ fn summary_sections(compared: &Compared, series: Option<&RunTrend>) -> Vec<Secti
     let of_subject = of_steps.or(fault_table(compared).filter(|_| series.is_none()));
     let tables = of_subject.into_iter().chain((!is_replaced).then_some(table)).chain(by_clients);
     let mut blocks = Vec::from_iter(tables.map(Block::Table));
-    blocks.extend(stage_blocks(compared));
+    blocks.extend(stage_blocks(compared.input, &compared.figures));
     blocks.push(Block::Control(PageControl::PairOperations));
     blocks.extend(runs_apart_blocks(compared.grouping(), compared.input.measure));
     let mut sections =

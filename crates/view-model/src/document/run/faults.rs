@@ -1,7 +1,7 @@
 //! Shows a run's figures before, during and after a fault.
 
 use fwit_analysis::judgement::phases::compare_phases;
-use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
+use fwit_analysis::judgement::{Basis, JudgedMetric, Metric, Scope, Statistic};
 use fwit_analysis::run::fault_phases::{FaultPhases, Phase};
 use fwit_analysis::run::view::{Measure, Outage, RunView};
 use fwit_chart::number::format_time_range;
@@ -105,6 +105,11 @@ pub(in crate::document) fn change_cell(change: Option<JudgedMetric>) -> TableCel
         None => TableCell::with_tone("–", ColorTone::Faint),
         Some(judged) if judged.verdict.is_change() => {
             TableCell::with_tone(judged.describe_size(""), tone_of_change(&judged))
+        }
+        Some(judged)
+            if judged.estimate.basis == Basis::TooFewSamples && judged.looks_like_regression() =>
+        {
+            TableCell::with_tone("too few requests", ColorTone::Faint)
         }
         Some(judged) => TableCell {
             tooltip: Some("This may be noise.".into()),

@@ -16,11 +16,15 @@ use crate::tone::ColorTone;
 /// Empty for a constant load.
 pub(in crate::document) fn stage_blocks(run: &RunView) -> Vec<Block> {
     let Some(results) = &run.stages else { return Vec::new() };
-    let waits =
-        results.measure == Measure::Response && results.series.iter().all(|it| it.flow.is_none());
-    let notes = waits.then(|| "The times include waits in the load generator.".to_owned());
+    let notes = note_on_waits(results).map(String::from);
     let notes = notes.into_iter().chain(describe_hidden_stages(run)).reduce(|a, b| a + " " + &b);
     [stage_table(run, results).into_block()].into_iter().chain(notes.map(hint_block)).collect()
+}
+
+pub(in crate::document) fn note_on_waits(results: &StageResults) -> Option<&'static str> {
+    let waits =
+        results.measure == Measure::Response && results.series.iter().all(|it| it.flow.is_none());
+    waits.then_some("The times of stages include waits in the load generator.")
 }
 
 pub(in crate::document) fn stage_table(run: &RunView, results: &StageResults) -> DocumentTable {
