@@ -313,3 +313,27 @@ pub fn describe_variant(name: &str, judged: &JudgedMetric, qualifier: &str) -> S
     }
     format!("{name}: {}", judged.describe(qualifier))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::judgement::{Evidence, Policy, judge};
+
+    #[test]
+    fn a_tail_that_looks_far_worse_is_named_beside_a_lower_throughput() {
+        let open_figures = |tail_ms: f64| {
+            let estimate = |statistic, before, after| {
+                Estimate::new(Metric::new(statistic, Scope::All), Sides::new(before, after))
+            };
+            let tail = Estimate {
+                basis: Basis::PooledPairs { is_different: false },
+                ..estimate(Statistic::P99, 25e3, tail_ms * 1e3)
+            };
+            let estimates = vec![estimate(Statistic::Throughput, 200.0, 100.0), tail];
+            let judgement = judge(Evidence { estimates, ..Evidence::default() }, Policy::Report);
+            describe_open_figures(Conclusion::new(&[&judgement]), &judgement)
+        };
+        assert!(open_figures(200.0).unwrap().starts_with("Undecided: p99 8.0× slower"));
+        assert_eq!([30.0, 5.0].map(open_figures), [None, None]);
+    }
+}

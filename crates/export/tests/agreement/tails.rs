@@ -7,6 +7,7 @@ use fwit_analysis::run::intervals::regression::{
 };
 use fwit_analysis::run::view::OperationKind;
 use fwit_stats::random::RandomStream;
+use fwit_view_model::document::{Block, BuiltTabs};
 
 use super::entry_points::Run;
 use super::record_run;
@@ -150,6 +151,29 @@ fn a_worse_tail_of_reads_is_named_beside_their_gain_although_writes_are_slower_s
         Vec::from_iter(found.map(|it| (it.estimate.metric.is_tail(), it.verdict.outcome())));
     assert!(found.contains(&(true, Outcome::Worse)), "{}", compared.headline);
     assert!(found.contains(&(false, Outcome::Better)), "{}", compared.headline);
+}
+
+#[test]
+fn a_narrow_ranking_keeps_a_tail_that_has_changed() {
+    let kept_columns = |tail_ms: f64| {
+        let runs = [("old", MEDIAN_MS), ("same", MEDIAN_MS + 1.0), ("new", tail_ms)].map(
+            |(name, slow_ms)| {
+                let latency_at =
+                    |at_ms: u64| if at_ms.is_multiple_of(600) { slow_ms } else { MEDIAN_MS };
+                let (_, mut run) = run_of(0, 2_000, |at_ms| (READ, latency_at(at_ms)));
+                (run.file.id, run.file.name) = (name.into(), name.into());
+                run
+            },
+        );
+        let lead = crate::subjects::compare(&runs.each_ref(), BuiltTabs::All).text_lead();
+        let Some(Block::Table(table)) = lead.iter().find(|it| matches!(it, Block::Table(_))) else {
+            panic!("no table");
+        };
+        let kept = table.headers.iter().filter(|it| it.is_sortable && it.hide_priority == 0);
+        Vec::from_iter(kept.map(|it| it.text.clone()))
+    };
+    assert_eq!(kept_columns(MEDIAN_MS + 2.0), ["p50", "per second"]);
+    assert_eq!(kept_columns(10.0 * MEDIAN_MS), ["p50", "p99"]);
 }
 
 #[test]

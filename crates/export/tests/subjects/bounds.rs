@@ -10,9 +10,9 @@ use fwit_view_model::run::verdict::run_verdict;
 use super::views::{record, run_with_outage};
 use super::*;
 
-/// Three stages with `rate`, twice that for 3 s, and `rate` again. Requests take 20 ms, unless
-/// `spike_ms` gives one of the spike another time by its number.
-fn run_with_spike(rate: u64, spike_ms: impl Fn(u64) -> u64 + Send + 'static) -> RunView {
+/// Three stages with `rate`, twice that for 3 s, and `rate` again. `respond` gives a request its
+/// status and its time in ms, by its number.
+fn run_with_stages(rate: u64, respond: impl Fn(u64) -> (u16, u64) + Send + 'static) -> RunView {
     let stages = [(rate, 8), (2 * rate, 3), (rate, 6)]
         .map(|(rate, s)| json!({ "duration_s": s, "rate_per_s": rate, "ramp": "step" }));
     let plan = json!({
@@ -24,11 +24,19 @@ fn run_with_spike(rate: u64, spike_ms: impl Fn(u64) -> u64 + Send + 'static) -> 
     let mut count = 0;
     api.respond_instead(move |_, _| {
         count += 1;
-        let is_in_spike = (rate * 8..rate * 14).contains(&count);
-        Some((200, json!({ "delay_ms": if is_in_spike { spike_ms(count) } else { 20 } })))
+        let (status, ms) = respond(count);
+        Some((status, json!({ "delay_ms": ms })))
     });
     let plan = parse_plan(&plan.to_string()).unwrap();
     build_run_view(&record(plan, api.clone(), &api.clock).file)
+}
+
+/// Requests take 20 ms, except those of the second stage.
+fn run_with_spike(rate: u64, spike_ms: impl Fn(u64) -> u64 + Send + 'static) -> RunView {
+    let spike = rate * 8..rate * 14;
+    run_with_stages(rate, move |count| {
+        (200, if spike.contains(&count) { spike_ms(count) } else { 20 })
+    })
 }
 
 fn slowdown_of(run: &RunView) -> Option<(usize, Percentile, f64)> {
@@ -53,6 +61,14 @@ fn a_spike_that_slows_only_the_tail_is_a_slowdown() {
 }
 
 #[test]
+fn the_last_stage_has_the_errors_after_the_end_of_the_load() {
+    let run = run_with_stages(6, |count| if count > 6 * 19 { (500, 1_500) } else { (200, 20) });
+    let phases = &run.stages.as_ref().unwrap().series[0].phases;
+    assert!(run.total.errors() >= 5);
+    assert_eq!(Vec::from_iter(phases.iter().map(|it| it.total.errors)), [0, 0, run.total.errors()]);
+}
+
+#[test]
 fn compared_runs_have_rows_for_their_stages() {
     let stage_rows = |runs: [RunView; 2]| {
         let document = compare(&runs.each_ref(), BuiltTabs::All);
@@ -68,6 +84,7 @@ fn compared_runs_have_rows_for_their_stages() {
         };
         let summary = document.sections.iter().flat_map(|it| rows_in(&it.blocks));
         assert_eq!(Vec::from_iter(summary), rows_in(&document.brief));
+        assert!(document.text_details().iter().all(|(_, blocks)| rows_in(blocks).is_empty()));
         rows_in(&document.brief)
     };
     let [paired] = &stage_rows([run_with_spike(6, |_| 20), run_with_spike(6, |_| 100)])[..] else {
