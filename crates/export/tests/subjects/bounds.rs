@@ -91,7 +91,7 @@ fn compared_runs_have_rows_for_their_stages() {
         panic!("not one table");
     };
     let changed = Vec::from_iter(paired.iter().filter(|row| row[3].ends_with("slower")));
-    assert_eq!(changed[0][..3], ["2 (12/s): p50, ms", "22.0", "102"], "{paired:?}");
+    assert_eq!(changed[0][..3], ["2 (12/s): p50", "22.0", "102"], "{paired:?}");
     assert!(paired[0][0].starts_with("1 ") && !changed.contains(&&paired[0]), "{paired:?}");
     let spikes = [run_with_spike(6, |_| 20), run_with_spike(6, |_| 100)];
     let listed = compare(&spikes.each_ref(), BuiltTabs::Figures).figures.unwrap().figures;

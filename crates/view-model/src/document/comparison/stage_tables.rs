@@ -95,7 +95,7 @@ pub(super) fn stage_blocks(input: ComparisonInput, figures: &Figures) -> Vec<Blo
             tables.push(table);
         }
     } else {
-        let mut headers = vec![text_column("Stage")];
+        let mut headers = vec![text_column("Stage, times in ms")];
         for style in styles {
             headers.push(ColumnHeader { color: Some(style.color()), ..number_column(&style.name) });
         }
@@ -113,7 +113,7 @@ fn rows_of(paired: &PairedStage, unit: &str) -> Vec<Vec<TableCell>> {
     let name = format!("{} ({}{unit}): {flow}", stage.number, format_levels(stage));
     let mut rows = Vec::new();
     for metric in paired.metrics() {
-        let mut cells = vec![TableCell::from(format!("{name}{}, ms", metric.name))];
+        let mut cells = vec![TableCell::from(format!("{name}{}", metric.name))];
         cells.extend(phases.map(|it| TableCell::from(format_value(it, &metric, *measure))));
         cells.push(change_cell(compare_phases(&metric, *measure, *phases)));
         rows.push(cells);
