@@ -128,7 +128,7 @@ fn compare_stickiness_in_demo(cluster_flags: &[&str]) -> String {
 #[ignore = "needs an idle machine: `cargo xtask prove newcomer` runs it"]
 fn only_the_demo_with_delays_gives_a_verdict_on_stickiness() {
     let text = compare_stickiness_in_demo(&[]);
-    assert!(text.contains("Sticky: reads even out at") && !text.contains("this browser"), "{text}");
+    assert!(text.contains("Sticky: reads even out at") && !text.contains("browser"), "{text}");
     let text = compare_stickiness_in_demo(&["--client-ms", "0"]);
-    assert!(text.contains("this browser"), "{text}");
+    assert!(text.contains("browser"), "{text}");
 }
