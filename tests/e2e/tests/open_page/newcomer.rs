@@ -130,5 +130,5 @@ fn only_the_demo_with_delays_gives_a_verdict_on_stickiness() {
     let text = compare_stickiness_in_demo(&[]);
     assert!(text.contains("Sticky: reads even out at") && !text.contains("browser"), "{text}");
     let text = compare_stickiness_in_demo(&["--client-ms", "0"]);
-    assert!(text.contains("browser"), "{text}");
+    assert!(text.contains("within the browser's delay"), "{text}");
 }
