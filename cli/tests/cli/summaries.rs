@@ -74,13 +74,17 @@ fn the_json_summary_has_what_the_server_counted() {
         (&json!({ "200": 360, "500": 40 }), &json!(0.1))
     );
     let latency = &summary["latency_ms"];
-    let values = ["p50", "p90", "p95", "p99", "max"].map(|name| latency[name].as_f64().unwrap());
-    assert!(values.is_sorted() && latency["p99_9"].is_null(), "{latency}");
     assert_eq!(&summary["operations"]["get_items"]["latency_ms"], latency);
     assert_eq!(
         serde_json::from_str::<Value>(&run(&folder, "show r.html --json")).unwrap()["summary"],
         summary
     );
+
+    // With errors, the highest figures are unknown whenever an error is the slowest response.
+    let text = run(&folder, &format!("{}/items -c 1 -n 400 --json", RestApi::default().serve()));
+    let latency = &serde_json::from_str::<Value>(&text).unwrap()["summary"]["latency_ms"];
+    let values = ["p50", "p90", "p95", "p99", "max"].map(|name| latency[name].as_f64().unwrap());
+    assert!(values.is_sorted() && latency["p99_9"].is_null(), "{latency}");
 
     let pgbench =
         concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/import/tests/benchmarks/pgbench-count.txt");
