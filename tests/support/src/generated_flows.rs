@@ -180,7 +180,8 @@ impl GeneratedPlan {
             // A number of passes ends the load at an unknown time, but before the last response.
             let seconds = file.window.measured_s;
             let (due, sent) = (f64::from(level) * seconds, passes.len() as f64);
-            let is_all = self.counts_passes || sent >= due - 1.0;
+            // After a stall at the end, a browser has too few connections for the overdue passes.
+            let is_all = self.counts_passes || sent + file.traffic.unsent as f64 >= due - 1.0;
             return assert!(sent <= due + 1.0 && is_all, "{sent} of {due} in {self:?}");
         }
         let overlapping = |start: Micros| {
