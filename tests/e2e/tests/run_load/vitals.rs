@@ -3,15 +3,31 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::json;
 
 use crate::support::runs::{RUN_TIMEOUT, start_run, wait_for_run};
 
-/// Resident memory in bytes and CPU time in ticks of a process, from /proc.
-fn read_rss_and_cpu_ticks(pid: u32) -> Option<(f64, f64)> {
+/// What /proc says about a process.
+#[derive(Clone, Copy)]
+struct Reading {
+    at: Instant,
+    rss_bytes: f64,
+    cpu_s: f64,
+}
+
+/// The least CPU time that the process has certainly used in any period of this length, s.
+fn least_cpu_s(readings: &[Reading], period: Duration) -> f64 {
+    let in_period = |pair: &[Reading]| {
+        let after_end = readings.iter().position(|it| it.at > pair[0].at + period)?;
+        Some(readings[after_end - 1].cpu_s - pair[1].cpu_s)
+    };
+    readings.windows(2).filter_map(in_period).reduce(f64::min).unwrap()
+}
+
+fn read_proc(pid: u32) -> Option<Reading> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     let fields: Vec<f64> = stat
         .rsplit_once(')')?
@@ -22,7 +38,8 @@ fn read_rss_and_cpu_ticks(pid: u32) -> Option<(f64, f64)> {
         .collect();
     // Fields are numbered as in proc(5). The first one here is number 4.
     let field = |number: usize| fields.get(number - 4).copied();
-    Some((field(24)? * 4_096.0, field(14)? + field(15)?))
+    let cpu_s = (field(14)? + field(15)?) / 100.0;
+    Some(Reading { at: Instant::now(), rss_bytes: field(24)? * 4_096.0, cpu_s })
 }
 
 #[test]
@@ -42,10 +59,10 @@ fn server_metrics_match_procfs() {
     let until = finished.clone();
     let watched = pids;
     let watch = std::thread::spawn(move || {
-        let mut seen: Vec<Vec<(f64, f64)>> = vec![Vec::new(); watched.len()];
+        let mut seen: Vec<Vec<Reading>> = vec![Vec::new(); watched.len()];
         while !until.load(Ordering::Relaxed) {
             for (list, pid) in seen.iter_mut().zip(&watched) {
-                list.extend(read_rss_and_cpu_ticks(*pid));
+                list.extend(read_proc(*pid));
             }
             std::thread::sleep(Duration::from_millis(100));
         }
@@ -59,8 +76,8 @@ fn server_metrics_match_procfs() {
     assert_eq!(vitals.nodes.len(), 3);
     for (node, seen) in vitals.nodes.iter().zip(&seen) {
         let memory: Vec<f64> = node.memory_bytes.iter().flatten().copied().collect();
-        let min_rss = seen.iter().map(|s| s.0).fold(f64::MAX, f64::min);
-        let max_rss = seen.iter().map(|s| s.0).fold(0.0, f64::max);
+        let min_rss = seen.iter().map(|it| it.rss_bytes).fold(f64::MAX, f64::min);
+        let max_rss = seen.iter().map(|it| it.rss_bytes).fold(0.0, f64::max);
         println!("{}: {memory:?}, /proc {min_rss} to {max_rss}; CPU {:?}", node.node, node.cpu);
         assert!(memory.len() >= 3, "{node:?}");
         // Memory may have changed briefly between two reads of /proc.
@@ -72,11 +89,12 @@ fn server_metrics_match_procfs() {
             .zip(node.cpu.iter().skip(1))
             .filter_map(|(t, cpu)| Some((*cpu)? * (t[1] - t[0])))
             .sum();
-        let ticks = seen.last().unwrap().1 - seen.first().unwrap().1;
+        let most = seen.last().unwrap().cpu_s - seen[0].cpu_s;
+        let period = Duration::from_secs_f64(vitals.t_s.last().unwrap() - vitals.t_s[0]);
+        let least = least_cpu_s(seen, period);
         // The kernel counts in hundredths of a second. /proc was read before the first reading and
         // after the last one.
-        assert!(read <= ticks / 100.0 + 0.03, "{read} s of {ticks} ticks");
-        assert!(read >= 0.4 * ticks / 100.0, "{read} s of {ticks} ticks");
+        assert!((0.7 * least - 0.03..=most + 0.03).contains(&read), "{read} s, {least} to {most}");
         assert!(node.tasks.iter().flatten().all(|n| *n >= 1.0));
         assert!(node.open_files.iter().flatten().all(|n| *n >= 5.0));
     }
