@@ -1,18 +1,18 @@
 //! Decides what results show, by one policy for all comparisons.
 //!
-//! Estimators differ: single runs and repeats ([`comparison`]), pairs of periods
-//! (`experiment`), a series ([`series`]), stages and faults ([`phases`]) and rules against a baseline. They supply only values and
-//! confidence intervals. [`EvidenceBuilder`] asks them for the metrics that `metric_choice` lists,
-//! and attaches the objections. Only [`judge`] constructs a [`Verdict`], and nothing changes it
-//! afterwards. A [`comparison::Comparison`] holds the values and the verdicts, whatever their evidence.
+//! Every comparison is a call of `compare` with the [`Samples`] of two sides and an estimator. These
+//! differ: single runs and repeats ([`comparison`]), pairs of periods (`experiment`), the steps of a
+//! series ([`series`]), stages and faults ([`phases`]), and the sections of rules against a baseline.
+//! They supply only values and confidence intervals. Only the judge constructs a [`Verdict`], and
+//! nothing changes it afterwards. A [`comparison::Comparison`] holds the values and the verdicts.
 //!
 //! crates/export/tests/agreement passes generated scenarios through all entry points.
 
-mod builder;
 pub mod by_clients;
 pub mod caveat;
 pub mod comparison;
 mod conclusion;
+mod estimator;
 mod evidence;
 pub mod failures;
 pub mod generator_error;
@@ -22,6 +22,7 @@ mod metric;
 pub(crate) mod metric_choice;
 pub mod phases;
 mod profile;
+mod samples;
 pub mod sentence;
 pub mod series;
 pub mod single_run;
@@ -31,10 +32,10 @@ mod subject;
 pub mod trade_off;
 pub mod work;
 
-pub use self::builder::EvidenceBuilder;
 pub use self::conclusion::{
     Conclusion, OverallFindings, OverallVerdict, most_important_conclusion,
 };
+pub(crate) use self::estimator::{Estimator, compare};
 pub use self::evidence::{Basis, Estimate, Evidence, Reason, Role};
 pub use self::judge::{
     Certainty, ChangeAssessment, JudgedMetric, Judgement, Outcome, Policy, RuleEvidence, Verdict,
@@ -43,6 +44,7 @@ pub use self::judge::{
 pub use self::metric::{DisplayUnit, Metric};
 pub use self::metric_choice::ChosenMetric;
 pub use self::profile::RunProfile;
+pub use self::samples::Samples;
 pub use self::statistic::{
     BetterDirection, FaultFigure, ResponseClass, Scope, Statistic, ValueLimit, ValueUnit,
 };

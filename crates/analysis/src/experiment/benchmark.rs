@@ -10,7 +10,7 @@ use fwit_stats::randomization::RandomizationTest;
 
 use super::compare::{describe_comparison, inference_design_for, stats_error_to_file_error};
 use super::comparisons_json::{ComparisonsJson, JsonExtras};
-use super::evidence::{build_evidence, choose_all};
+use super::evidence::{ComparedPairs, choose_all, compare_pairs};
 use super::format::{
     BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults, ExperimentFile,
     PeriodCounts,
@@ -24,7 +24,7 @@ use crate::checks::CheckStatus::{Failed, NotChecked, Passed};
 use crate::checks::{Check, CheckKind, check_with_default_name};
 use crate::judgement::caveat::{Cause, Caveats};
 use crate::judgement::failures::judge_failed_periods;
-use crate::judgement::{DisplayUnit, EvidenceBuilder, Metric, Policy, Scope, Statistic, judge};
+use crate::judgement::{DisplayUnit, Metric, Policy, Samples, Scope, Statistic};
 use crate::run::view::Measure;
 
 /// Fills in the view of an experiment that has no runs. Returns the checks of its periods and
@@ -108,10 +108,10 @@ fn compare_benchmark_variants(
         checks.push(variation);
     }
 
-    let mut tested = tests.test_family(collected.family)?;
-    let builder = EvidenceBuilder::new([], [], Measure::Cluster);
-    let judgement =
-        judge(build_evidence(&builder, &choose_all(&tested), &mut tested), Policy::Gate);
+    let tested = tests.test_family(collected.family)?;
+    let samples = Samples::new([], [], Measure::Cluster);
+    let ComparedPairs { judgement, tested } =
+        compare_pairs(&samples, &choose_all(&tested), tested, Policy::Gate);
     let mut primaries = Vec::new();
     for (metric, judged) in tested.iter().zip(&judgement.metrics) {
         let reported = tests.report(metric, judged.verdict);

@@ -5,17 +5,15 @@ use std::collections::BTreeMap;
 use fwit_quantities::sides::Sides;
 use fwit_stats::error::StatsError;
 
-use super::evidence::build_evidence;
+use super::evidence::{ComparedPairs, compare_pairs};
 use super::judged::ReportedMetric;
-use super::paired::{PairTests, PairedValues, TestedMetric};
+use super::paired::{PairTests, PairedValues};
 use super::test_results::MetricUnit;
 use crate::judgement::by_clients::{ChangedClients, VerdictsByClients};
 use crate::judgement::metric_choice::for_client_groups;
 use crate::judgement::sentence::mark_unconfirmed;
 use crate::judgement::trade_off::TradeOffEvidence;
-use crate::judgement::{
-    ChosenMetric, EvidenceBuilder, Judgement, Metric, Policy, Statistic, judge,
-};
+use crate::judgement::{ChosenMetric, Judgement, Metric, Policy, Samples, Statistic};
 use crate::run::client_groups::ClientGroups;
 use crate::run::view::RunFile;
 
@@ -87,13 +85,14 @@ impl GroupsOfVariants {
         &self,
         pairs: &[usize],
         tests: &PairTests,
-        builder: &EvidenceBuilder,
+        samples: &Samples,
         of_all: &Judgement,
     ) -> Result<JudgedGroups, StatsError> {
         let family =
             self.chosen.iter().filter_map(|choice| self.paired_values(&choice.metric, pairs));
-        let mut tested: Vec<TestedMetric> = tests.test_family(family.collect())?;
-        let of_groups = judge(build_evidence(builder, &self.chosen, &mut tested), Policy::Report);
+        let tested = tests.test_family(family.collect())?;
+        let ComparedPairs { judgement: of_groups, tested } =
+            compare_pairs(samples, &self.chosen, tested, Policy::Report);
         let mut pooled = self.pooled.clone();
         for estimate in of_groups.metrics.iter().map(|judged| &judged.estimate) {
             for (clients, us) in pooled.iter_mut().zip(estimate.values) {

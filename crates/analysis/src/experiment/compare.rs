@@ -19,7 +19,7 @@ use fwit_stats::shift::log_ratios_by_percentile;
 use super::client_groups::{GroupsOfVariants, JudgedGroups};
 use super::comparisons_json::{ComparisonsJson, JsonExtras};
 use super::evidence::{
-    PairEstimator, TestedEvidence, VariantPeriods, paired_values, report_without_gate,
+    ComparedPairs, PairEstimator, VariantPeriods, paired_values, report_without_gate,
 };
 use super::format::{ExperimentFile, PeriodRecord};
 use super::judged::{JudgedVariant, ReportedMetric};
@@ -36,8 +36,8 @@ use crate::judgement::sentence::{describe_conclusion, describe_too_few_pairs, ma
 use crate::judgement::standings::Standings;
 use crate::judgement::work::{OutcomeShift, ResponseCounts, RunResponses};
 use crate::judgement::{
-    Basis, Conclusion, EvidenceBuilder, JudgedMetric, Judgement, Metric, Outcome, Policy,
-    ResponseClass, Role, Scope, Statistic, judge,
+    Basis, Conclusion, JudgedMetric, Judgement, Metric, Outcome, Policy, ResponseClass, Role,
+    Samples, Scope, Statistic,
 };
 
 /// The comparisons of an experiment, with the metrics of its periods and the included pairs.
@@ -153,8 +153,8 @@ impl VariantComparisons {
             .map(|(records, metrics)| VariantPeriods { records, metrics });
         let estimator =
             PairEstimator::new(file, variants, compared_measure(self.has_different_clocks));
-        let tested = estimator.complete_evidence(&self.pair_tests(file, indexes, analysis))?;
-        let of_all = judge(tested.evidence, Policy::Report);
+        let tests = self.pair_tests(file, indexes, analysis);
+        let of_all = estimator.compare_all(&tests, Policy::Report)?.judgement;
         let runs = runs.as_ref().map(Vec::as_slice);
         let groups =
             self.judge_client_groups(file, indexes, analysis, runs, &estimator, &of_all)?;
@@ -183,11 +183,10 @@ impl VariantComparisons {
         let tests = self.pair_tests(file, indexes, analysis);
         let estimator =
             PairEstimator::new(file, variants, compared_measure(self.has_different_clocks));
-        let TestedEvidence { evidence, tested } = match analysis {
-            Analysis::Interim => estimator.primary_evidence(&tests)?,
-            Analysis::Final { .. } => estimator.complete_evidence(&tests)?,
+        let ComparedPairs { mut judgement, tested } = match analysis {
+            Analysis::Interim => estimator.compare_primaries(&tests)?,
+            Analysis::Final { .. } => estimator.compare_all(&tests, Policy::Gate)?,
         };
-        let mut judgement = judge(evidence, Policy::Gate);
 
         let MetricReports { mut listed, mut unlisted_tails } =
             report_metrics(&tests, &tested, &judgement);
@@ -252,7 +251,7 @@ impl VariantComparisons {
             permutations: RandomizationTest::new(&orders, file.seed),
             ..self.pair_tests(file, indexes, analysis)
         };
-        groups.judge(&pairs, &tests, &estimator.builder(), of_all).map(Some)
+        groups.judge(&pairs, &tests, &estimator.samples(), of_all).map(Some)
     }
 
     fn pair_tests<'a>(
@@ -560,8 +559,8 @@ fn compare_with_itself(
 
     let metrics = primary_metrics(&file.margins);
     let family = metrics.iter().filter_map(|metric| paired_values(metric, halves));
-    let builder = EvidenceBuilder::new([], [], compared_measure(compared.has_different_clocks));
-    Ok(report_without_gate(&tests, &builder, tests.test_family(family.collect())?))
+    let samples = Samples::new([], [], compared_measure(compared.has_different_clocks));
+    Ok(report_without_gate(&tests, &samples, tests.test_family(family.collect())?))
 }
 
 /// Pairs of a variant's included periods, as their indexes in the file.

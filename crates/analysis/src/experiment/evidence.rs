@@ -16,8 +16,8 @@ use super::model::min_pairs_for_significance;
 use super::paired::{PairTests, PairedValues, TestedMetric};
 use crate::judgement::metric_choice::{for_operations_of_pairs, pooled_tail};
 use crate::judgement::{
-    Basis, Certainty, ChosenMetric, Estimate, Evidence, EvidenceBuilder, Metric, Policy, Role,
-    RunProfile, Statistic, ValueLimit, judge,
+    Basis, Certainty, ChosenMetric, Estimate, Estimator, Judgement, Metric, Policy, Role,
+    RunProfile, Samples, Statistic, ValueLimit, compare,
 };
 
 pub(super) struct PairEstimator<'a> {
@@ -27,10 +27,16 @@ pub(super) struct PairEstimator<'a> {
     profiles: Sides<Vec<RunProfile>>,
 }
 
-/// The evidence, and the tests that its estimates come from, in the same order.
-pub(super) struct TestedEvidence {
-    pub evidence: Evidence,
+/// The verdicts, and the tests that their estimates come from, in the same order.
+pub(super) struct ComparedPairs {
+    pub judgement: Judgement,
     pub tested: Vec<TestedMetric>,
+}
+
+impl Estimator for TestedMetric {
+    fn estimate(&self, metric: &Metric) -> Option<Estimate> {
+        self.estimate.estimate(metric)
+    }
 }
 
 /// `None` if a period lacks the metric.
@@ -67,8 +73,8 @@ impl<'a> PairEstimator<'a> {
         PairEstimator { file, variants, measure, profiles }
     }
 
-    pub(super) fn builder(&self) -> EvidenceBuilder<'_> {
-        EvidenceBuilder::new(&self.profiles.baseline, &self.profiles.candidate, self.measure)
+    pub(super) fn samples(&self) -> Samples<'_> {
+        Samples::new(&self.profiles.baseline, &self.profiles.candidate, self.measure)
     }
 
     fn periods(&self) -> Sides<&[&PeriodMetrics]> {
@@ -92,23 +98,20 @@ impl<'a> PairEstimator<'a> {
         primary_metrics(&self.file.margins).into_iter().filter(applies).collect()
     }
 
-    fn build(&self, chosen: &[ChosenMetric], mut tested: Vec<TestedMetric>) -> TestedEvidence {
-        let evidence = build_evidence(&self.builder(), chosen, &mut tested);
-        TestedEvidence { evidence, tested }
-    }
-
     /// For an experiment in progress.
-    pub(super) fn primary_evidence(&self, tests: &PairTests) -> Result<TestedEvidence, StatsError> {
+    pub(super) fn compare_primaries(&self, tests: &PairTests) -> Result<ComparedPairs, StatsError> {
         let metrics = self.primary_metrics();
         let tested = self.test_family(tests, &metrics)?;
-        Ok(self.build(&Vec::from_iter(metrics.into_iter().map(ChosenMetric::from)), tested))
+        let chosen = Vec::from_iter(metrics.into_iter().map(ChosenMetric::from));
+        Ok(compare_pairs(&self.samples(), &chosen, tested, Policy::Gate))
     }
 
     /// The primary metrics, each operation, and the tails that only all periods together support.
-    pub(super) fn complete_evidence(
+    pub(super) fn compare_all(
         &self,
         tests: &PairTests,
-    ) -> Result<TestedEvidence, StatsError> {
+        policy: Policy,
+    ) -> Result<ComparedPairs, StatsError> {
         let metrics = self.primary_metrics();
         let mut chosen = Vec::from_iter(metrics.iter().cloned().map(ChosenMetric::from));
         let primaries = self.test_family(tests, &metrics)?;
@@ -132,7 +135,8 @@ impl<'a> PairEstimator<'a> {
             chosen.retain(|choice| choice.metric != metric);
             chosen.push(ChosenMetric { metric, role: Role::Supplementary });
         }
-        Ok(self.build(&chosen, primaries.into_iter().chain(operations).chain(tails).collect()))
+        let tested = primaries.into_iter().chain(operations).chain(tails).collect();
+        Ok(compare_pairs(&self.samples(), &chosen, tested, policy))
     }
 
     /// The groups of which some period has too few samples for a primary tail. Empty if there are
@@ -160,7 +164,7 @@ impl<'a> PairEstimator<'a> {
             metric: period_metric(metric.statistic, metric.scope, &self.file.margins),
             role,
         };
-        let chosen = for_operations_of_pairs(&names, self.builder().work().mix_differs);
+        let chosen = for_operations_of_pairs(&names, self.samples().work().mix_differs);
         chosen.into_iter().map(of_experiment).collect()
     }
 
@@ -174,7 +178,7 @@ impl<'a> PairEstimator<'a> {
         for metric in metrics.chunks(1) {
             tested.extend(self.test_family(tests, metric)?);
         }
-        Ok(report_without_gate(tests, &self.builder(), tested))
+        Ok(report_without_gate(tests, &self.samples(), tested))
     }
 }
 
@@ -245,24 +249,22 @@ fn test_pooled_tails(
     Ok(tested)
 }
 
-/// Gives each test its estimate with the objections, and the order of the evidence.
-pub(super) fn build_evidence(
-    builder: &EvidenceBuilder,
+/// Each test gets its estimate with the objections.
+pub(super) fn compare_pairs(
+    samples: &Samples,
     chosen: &[ChosenMetric],
-    tested: &mut Vec<TestedMetric>,
-) -> Evidence {
-    let mut unused = std::mem::take(tested);
-    let evidence = builder.build(chosen, |metric: &Metric| {
-        let found =
-            unused.remove(unused.iter().position(|tested| tested.estimate.metric == *metric)?);
-        let estimate = found.estimate.clone();
-        tested.push(found);
-        Some(estimate)
-    });
-    for (tested, estimate) in tested.iter_mut().zip(&evidence.estimates) {
-        tested.estimate = estimate.clone();
-    }
-    evidence
+    mut tests: Vec<TestedMetric>,
+    policy: Policy,
+) -> ComparedPairs {
+    let judgement = compare(samples, &tests, chosen, policy);
+    let take_test = |estimate: &Estimate| {
+        let index = tests.iter().position(|test| test.estimate.metric == estimate.metric)?;
+        let mut test = tests.remove(index);
+        test.estimate = estimate.clone();
+        Some(test)
+    };
+    let tested = judgement.metrics.iter().map(|it| &it.estimate).filter_map(take_test).collect();
+    ComparedPairs { judgement, tested }
 }
 
 pub(super) fn choose_all(tested: &[TestedMetric]) -> Vec<ChosenMetric> {
@@ -271,11 +273,11 @@ pub(super) fn choose_all(tested: &[TestedMetric]) -> Vec<ChosenMetric> {
 
 pub(super) fn report_without_gate(
     tests: &PairTests,
-    builder: &EvidenceBuilder,
-    mut tested: Vec<TestedMetric>,
+    samples: &Samples,
+    tested: Vec<TestedMetric>,
 ) -> Vec<ReportedMetric> {
-    let judgement =
-        judge(build_evidence(builder, &choose_all(&tested), &mut tested), Policy::Report);
+    let ComparedPairs { judgement, tested } =
+        compare_pairs(samples, &choose_all(&tested), tested, Policy::Report);
     tested
         .iter()
         .zip(judgement.metrics)

@@ -13,19 +13,19 @@ use fwit_quantities::sample::error_share;
 use fwit_quantities::sides::Sides;
 use fwit_quantities::statistic::ValueUnit;
 use fwit_stats::bounds::Bounds;
-use fwit_stats::multiplicity::hochberg_adjust;
 use fwit_stats::repeats::{find_disturbed_groups, geometric_mean};
 use serde::Serialize;
 
-use self::runs::Estimator;
-use super::builder::EvidenceBuilder;
+use self::runs::{GroupEstimator, NoiseOfRuns};
 use super::by_clients::VerdictsByClients;
-use super::evidence::{Basis, Evidence, Role};
+use super::estimator::compare_together;
+use super::evidence::{Basis, Role};
 use super::failures::has_mostly_failed;
-use super::judge::{Certainty, JudgedMetric, Judgement, Policy, judge};
+use super::judge::{Certainty, JudgedMetric, Judgement, Policy};
 use super::metric::{Metric, RunValue};
 use super::metric_choice::{self, ChosenMetric};
 use super::profile::RunProfile;
+use super::samples::Samples;
 use super::statistic::{Statistic, ValueLimit};
 use super::subject::Subject;
 use crate::grouping::Grouping;
@@ -107,9 +107,9 @@ impl<'a> Comparison<'a> {
         intervals: Option<&ComparisonIntervals>,
     ) -> Comparison<'a> {
         let profiles = list_profiles(runs, measure);
-        let mix_differs = profiles.iter().any(|other| {
-            EvidenceBuilder::new(profiles.first(), [other], measure).work().mix_differs
-        });
+        let mix_differs = profiles
+            .iter()
+            .any(|other| Samples::new(profiles.first(), [other], measure).work().mix_differs);
         let displayed = metric_choice::displayed_statistic(runs, measure, percentile);
         let chosen = metric_choice::for_groups(runs, measure, displayed, mix_differs);
         let mut table = Comparison::build(grouping, runs, &profiles, measure, &chosen, intervals);
@@ -166,16 +166,16 @@ impl<'a> Comparison<'a> {
 
         let disturbed = find_disturbed_groups(&exact_values(&cells, 0));
         let intervals = intervals.filter(|_| grouping.is_by_single_run);
-        let estimator = Estimator::new(runs, &metrics, &cells).with_intervals(intervals, measure);
-        let mut evidence =
-            collect_evidence(grouping, &cells, profiles, measure, chosen, &estimator);
-        correct_p_values(&mut evidence);
+        let noise = NoiseOfRuns::new(runs, &metrics, &cells).with_intervals(intervals, measure);
+        let judgements =
+            compare_with_baselines(grouping, &cells, profiles, measure, chosen, &noise);
 
-        for ((cell, evidence), is_disturbed) in
-            cells.iter_mut().flatten().zip(evidence).zip(disturbed)
-        {
+        for (cell, is_disturbed) in cells.iter_mut().flatten().zip(disturbed) {
             cell.is_disturbed = is_disturbed;
-            cell.set_judgement(judge(evidence, Policy::Report), &metrics);
+        }
+        let candidates = cells.iter_mut().flat_map(|cells| cells.iter_mut().skip(1));
+        for (cell, judgement) in candidates.zip(judgements) {
+            cell.set_judgement(judgement, &metrics);
         }
         let roles = chosen.iter().map(|chosen| chosen.role).collect();
         Comparison {
@@ -255,48 +255,33 @@ fn list_profiles(runs: &[&RunView], measure: Measure) -> Vec<RunProfile> {
     runs.iter().map(|run| RunProfile::from_run(run, measure)).collect()
 }
 
-/// One for each cell. That of a baseline is empty.
-fn collect_evidence(
+/// One for each cell that is no baseline, row by row.
+fn compare_with_baselines(
     grouping: &Grouping,
     cells: &[Vec<ComparisonCell>],
     profiles: &[RunProfile],
     measure: Measure,
     chosen: &[ChosenMetric],
-    estimator: &Estimator,
-) -> Vec<Evidence> {
-    let mut evidence = Vec::new();
+    noise: &NoiseOfRuns,
+) -> Vec<Judgement> {
+    let mut pairs = Vec::new();
     for (row, cells) in grouping.rows.iter().zip(cells) {
-        evidence.push(Evidence::default());
         for (group, cell) in row.runs.iter().zip(cells).skip(1) {
             let groups = Sides::new(&row.runs[0][..], group);
             let Sides { baseline, candidate } =
                 groups.map(|group| group.iter().map(|run| &profiles[*run]));
-            let builder = EvidenceBuilder::new(baseline, candidate, measure);
-            evidence.push(builder.build(chosen, |metric| {
-                estimator.estimate(metric, groups, Sides::new(&cells[0], cell))
-            }));
+            let cells = Sides::new(&cells[0], cell);
+            let estimator = GroupEstimator { noise, groups, cells, candidate_count: 1 };
+            pairs.push((Samples::new(baseline, candidate, measure), estimator));
         }
     }
-    evidence
+    let pairs = Vec::from_iter(pairs.iter().map(|(samples, estimator)| (samples, estimator)));
+    compare_together(&pairs, chosen, Policy::Report)
 }
 
 /// The values of each cell's repeats.
 fn exact_values(cells: &[Vec<ComparisonCell>], metric: usize) -> Vec<&[f64]> {
     cells.iter().flatten().map(|cell| cell.metrics[metric].exact_values()).collect()
-}
-
-/// By Hochberg's method, for all tests with the same role together.
-fn correct_p_values(evidence: &mut [Evidence]) {
-    for role in [Role::Main, Role::Selected, Role::Supplementary] {
-        let estimates = evidence.iter_mut().flat_map(|evidence| &mut evidence.estimates);
-        let tested = Vec::from_iter(estimates.filter_map(|estimate| match &mut estimate.basis {
-            Basis::Repeats { p } if estimate.role == role => Some(p),
-            _ => None,
-        }));
-        let corrected =
-            hochberg_adjust(&Vec::from_iter(tested.iter().map(|p| **p))).unwrap_or_default();
-        tested.into_iter().zip(corrected).for_each(|(p, corrected)| *p = corrected);
-    }
 }
 
 /// The figures of one group in one row.

@@ -98,7 +98,7 @@ pub struct Estimate {
     pub is_approximate: bool,
     /// Whether the bounds of the two values are more than the margin apart.
     pub are_bounds_apart: bool,
-    // The evidence builder sets the remaining fields.
+    // The comparison sets the remaining fields.
     pub role: Role,
     /// What is wrong with these two values.
     pub flaw: Option<Reason>,

@@ -4,11 +4,13 @@ use fwit_quantities::sample::Measure;
 use fwit_quantities::sides::Sides;
 use fwit_stats::bounds::Bounds;
 
+use super::estimator::{Estimator, compare};
 use super::evidence::{Basis, Estimate, Role};
-use super::judge::{JudgedMetric, Policy, judge_metric};
+use super::judge::{JudgedMetric, Policy};
 use super::metric::Metric;
+use super::metric_choice::ChosenMetric;
+use super::samples::Samples;
 use super::statistic::Scope;
-use super::work::WorkDifference;
 use crate::run::fault_phases::{FigureValue, Phase, Section};
 
 /// The least margin, because the sections of one phase are not independent.
@@ -21,28 +23,38 @@ pub fn compare_phases(
     measure: Measure,
     phases: Sides<&Phase>,
 ) -> Option<JudgedMetric> {
-    let found = phases.map(|phase| metric.value_in_section(&phase.total, measure)).transpose()?;
-    if found.baseline.value <= 0.0 {
-        return None;
-    }
-    let are_apart = match phases.map(|phase| range_of_sections(metric, measure, phase)).transpose()
-    {
-        Some(ranges) => ranges.baseline.is_apart_from(ranges.candidate, 1.0),
-        // The bounds don't cover the noise between seconds, so the change must be larger.
-        None => {
-            let factor = metric.statistic.large_factor();
-            found.baseline.bounds.is_apart_from(found.candidate.bounds, factor)
-        }
-    };
-    let is_open = !are_apart && found.iter().any(|it| it.is_rough);
-    let metric = Metric { margin: metric.margin.max(MIN_MARGIN), ..metric.clone() };
-    let estimate = Estimate {
-        basis: if is_open { Basis::TooFewSamples } else { Basis::Phases { are_apart } },
+    let chosen = ChosenMetric {
+        metric: Metric { margin: metric.margin.max(MIN_MARGIN), ..metric.clone() },
         role: if metric.is_tail() { Role::Supplementary } else { Role::Main },
-        ..Estimate::new(metric, found.map(|it| it.value))
     };
-    let verdict = judge_metric(&estimate, &WorkDifference::default(), Policy::Report);
-    Some(JudgedMetric { estimate, verdict })
+    let estimator = PhaseEstimator { phases, measure };
+    compare(&Samples::new([], [], measure), &estimator, &[chosen], Policy::Report).metrics.pop()
+}
+
+struct PhaseEstimator<'a> {
+    phases: Sides<&'a Phase>,
+    measure: Measure,
+}
+
+impl Estimator for PhaseEstimator<'_> {
+    fn estimate(&self, metric: &Metric) -> Option<Estimate> {
+        let PhaseEstimator { phases, measure } = *self;
+        let found = phases.map(|it| metric.value_in_section(&it.total, measure)).transpose()?;
+        if found.baseline.value <= 0.0 {
+            return None;
+        }
+        let are_apart = match phases.map(|it| range_of_sections(metric, measure, it)).transpose() {
+            Some(ranges) => ranges.baseline.is_apart_from(ranges.candidate, 1.0),
+            // The bounds don't cover the noise between seconds, so the change must be larger.
+            None => {
+                let factor = metric.statistic.large_factor();
+                found.baseline.bounds.is_apart_from(found.candidate.bounds, factor)
+            }
+        };
+        let is_open = !are_apart && found.iter().any(|it| it.is_rough);
+        let basis = if is_open { Basis::TooFewSamples } else { Basis::Phases { are_apart } };
+        Some(Estimate { basis, ..Estimate::new(metric.clone(), found.map(|it| it.value)) })
+    }
 }
 
 /// From the lowest to the highest value. `None` unless all sections have one.

@@ -6,13 +6,14 @@ use fwit_quantities::sides::Sides;
 use fwit_stats::steps::find_steps;
 use serde::{Deserialize, Serialize};
 
-use super::builder::EvidenceBuilder;
 use super::conclusion::Conclusion;
+use super::estimator::compare;
 use super::evidence::{Basis, Estimate};
-use super::judge::{Judgement, Policy, judge};
+use super::judge::{Judgement, Policy};
 use super::metric::Metric;
 use super::metric_choice::{self, ChosenMetric, SERIES_PERCENTILES};
 use super::profile::RunProfile;
+use super::samples::Samples;
 use super::statistic::{Scope, Statistic};
 use super::work::ResponseCounts;
 use crate::grouping::Grouping;
@@ -192,13 +193,11 @@ fn add_response_steps(steps: &mut BTreeMap<usize, Step>, runs: &[&RunFigures], o
 fn judge_step(step: &Step, runs: &[&RunFigures], measure: Measure) -> JudgedStep {
     let Sides { baseline: old, candidate: new } = &step.levels;
     let profile = |run: &usize| &runs[*run].profile;
-    let estimate =
-        |metric: &Metric| step.estimates.iter().find(|known| known.metric == *metric).cloned();
-    let builder = EvidenceBuilder::new(old.iter().map(profile), new.iter().map(profile), measure);
+    let samples = Samples::new(old.iter().map(profile), new.iter().map(profile), measure);
     JudgedStep {
         run_before: old[old.len() - 1],
         run_after: new[0],
-        judgement: judge(builder.build(&step.metrics, estimate), Policy::Report),
+        judgement: compare(&samples, &step.estimates, &step.metrics, Policy::Report),
     }
 }
 

@@ -13,8 +13,8 @@ use super::run_counts::RunCount;
 use super::view::{LatencyGroupsView, Measure, RunView, StatsRow};
 use crate::judgement::work::WorkDifference;
 use crate::judgement::{
-    Basis, ChangeAssessment, ChosenMetric, Estimate, Evidence, EvidenceBuilder, JudgedMetric,
-    Metric, Outcome, Policy, RunProfile, Scope, Statistic, judge, judge_metric,
+    Basis, ChangeAssessment, ChosenMetric, Estimate, Evidence, JudgedMetric, Metric, Outcome,
+    Policy, RunProfile, Samples, Scope, Statistic, compare, judge, judge_metric,
 };
 
 /// `intervals` are those of the runs, followed by the `control` if that is another run.
@@ -99,7 +99,7 @@ impl SingleRuns {
         let measure = compared_measure(runs, measure);
         let profiles = Vec::from_iter(runs.iter().map(|run| RunProfile::from_run(run, measure)));
         let evidence = Vec::from_iter(
-            profiles.iter().map(|run| EvidenceBuilder::new(profiles.first(), [run], measure)),
+            profiles.iter().map(|run| Samples::new(profiles.first(), [run], measure)),
         );
         let metrics = MetricBuilder { runs, measure, evidence: &evidence }.build_all();
         SingleRuns {
@@ -165,15 +165,11 @@ fn percentile_ratios(intervals: &ComparisonIntervals, run: usize) -> Vec<Percent
 }
 
 /// The work of a run against the first, with what the judge adds to it.
-fn judged_work(
-    builder: &EvidenceBuilder,
-    metrics: &[MetricAcrossRuns],
-    run: usize,
-) -> WorkDifference {
+fn judged_work(samples: &Samples, metrics: &[MetricAcrossRuns], run: usize) -> WorkDifference {
     let changes = metrics.iter().filter_map(|metric| metric.changes[run].as_ref());
     let estimates = changes.map(|change| change.judged.estimate.clone()).collect();
     judge(
-        Evidence { work: builder.work().clone(), estimates, ..Evidence::default() },
+        Evidence { work: samples.work().clone(), estimates, ..Evidence::default() },
         Policy::Report,
     )
     .work
@@ -294,7 +290,7 @@ struct MetricBuilder<'a> {
     runs: &'a [&'a RunView],
     measure: Measure,
     /// One for each run.
-    evidence: &'a [EvidenceBuilder<'a>],
+    evidence: &'a [Samples<'a>],
 }
 
 impl MetricBuilder<'_> {
@@ -374,8 +370,8 @@ impl MetricBuilder<'_> {
                 return Some(MetricChange::new(estimate, &WorkDifference::default()));
             }
             let chosen = [ChosenMetric::from(metric.clone())];
-            let mut built = evidence[run].build(&chosen, |_| Some(estimate.clone()));
-            Some(MetricChange::new(built.estimates.pop()?, &built.work))
+            let mut compared = compare(&evidence[run], &estimate, &chosen, Policy::Report);
+            Some(MetricChange::new(compared.metrics.pop()?.estimate, evidence[run].work()))
         };
         MetricAcrossRuns {
             op: op.map(String::from),

@@ -5,15 +5,15 @@ use std::collections::BTreeSet;
 
 use fwit_quantities::sides::Sides;
 
-use super::{Comparison, ComparisonCell, Estimator, correct_p_values, list_profiles};
+use super::{Comparison, GroupEstimator, NoiseOfRuns, list_profiles};
 use crate::grouping::labels::has_injected_fault;
 use crate::judgement::by_clients::VerdictsByClients;
 use crate::judgement::metric_choice::for_client_groups;
 use crate::judgement::standings::Standings;
 use crate::judgement::work::MIN_ERROR_RISE;
 use crate::judgement::{
-    Basis, ChosenMetric, Conclusion, EvidenceBuilder, Judgement, Metric, Policy, Role, RunProfile,
-    Scope, Statistic, judge,
+    ChosenMetric, Conclusion, Judgement, Metric, Policy, Role, RunProfile, Samples, Scope,
+    Statistic, compare,
 };
 use crate::run::client_groups::{ClientGroup, Requests};
 use crate::run::view::{Measure, OperationKind, RunView};
@@ -35,16 +35,16 @@ impl Comparison<'_> {
         let of_clients = by_home.as_ref().map(|table| PairJudge::new(table, runs));
         let rank = |row: usize| {
             let members = &self.grouping.rows[row].runs;
-            let builder_for = |groups: Sides<usize>| {
+            let samples_of = |groups: Sides<usize>| {
                 let Sides { baseline, candidate } =
                     groups.map(|group| members[group].iter().map(|run| &profiles[*run]));
-                EvidenceBuilder::new(baseline, candidate, measure)
+                Samples::new(baseline, candidate, measure)
             };
             let judge_pair = |groups: Sides<usize>| {
-                let builder = builder_for(groups);
-                let of_all = of_all.judge(&builder, row, groups);
+                let samples = samples_of(groups);
+                let of_all = of_all.judge(&samples, row, groups);
                 let Some(of_clients) = &of_clients else { return of_all };
-                let of_groups = &of_clients.judge(&builder, row, groups);
+                let of_groups = &of_clients.judge(&samples, row, groups);
                 let clients = groups.map(|group| &self.cells[row][group].clients);
                 let mut judgement = VerdictsByClients { of_all: &of_all, of_groups, clients }
                     .without_blended_medians();
@@ -57,7 +57,7 @@ impl Comparison<'_> {
                 &contenders,
                 &self.best_of_each_metric(by_home.as_ref(), row, &contenders),
                 judge_pair,
-                |groups| builder_for(groups).work().has_rise(),
+                |groups| samples_of(groups).work().has_rise(),
             )
         };
         (0..self.cells.len()).map(rank).collect()
@@ -159,7 +159,7 @@ fn is_undisturbed(run: &RunView) -> bool {
 struct PairJudge<'a> {
     table: &'a Comparison<'a>,
     chosen: Vec<ChosenMetric>,
-    estimator: Estimator<'a>,
+    noise: NoiseOfRuns<'a>,
 }
 
 impl<'a> PairJudge<'a> {
@@ -167,24 +167,19 @@ impl<'a> PairJudge<'a> {
         PairJudge {
             table,
             chosen: table.chosen_metrics(),
-            estimator: Estimator::new(runs, &table.metrics, &table.cells),
+            noise: NoiseOfRuns::new(runs, &table.metrics, &table.cells),
         }
     }
 
-    fn judge(&self, builder: &EvidenceBuilder, row: usize, groups: Sides<usize>) -> Judgement {
+    fn judge(&self, samples: &Samples, row: usize, groups: Sides<usize>) -> Judgement {
         let Comparison { grouping, cells, .. } = self.table;
-        let members = groups.map(|group| &grouping.rows[row].runs[group][..]);
-        let values: Sides<&ComparisonCell> = groups.map(|group| &cells[row][group]);
-        let mut evidence =
-            builder.build(&self.chosen, |metric| self.estimator.estimate(metric, members, values));
-        correct_p_values(std::slice::from_mut(&mut evidence));
-        // As in Hsu's comparisons with the best, only the true best must survive its rivals.
-        let comparisons = (cells.len() * (grouping.names.len() - 1)) as f64;
-        for estimate in &mut evidence.estimates {
-            if let Basis::Repeats { p } = &mut estimate.basis {
-                *p = (*p * comparisons).min(1.0);
-            }
-        }
-        judge(evidence, Policy::Report)
+        let estimator = GroupEstimator {
+            noise: &self.noise,
+            groups: groups.map(|group| &grouping.rows[row].runs[group][..]),
+            cells: groups.map(|group| &cells[row][group]),
+            // As in Hsu's comparisons with the best, only the true best must survive its rivals.
+            candidate_count: cells.len() * (grouping.names.len() - 1),
+        };
+        compare(samples, &estimator, &self.chosen, Policy::Report)
     }
 }

@@ -6,13 +6,32 @@ use fwit_quantities::sides::Sides;
 use fwit_stats::repeats::{PooledVariance, RatioTest, geometric_mean};
 
 use super::{ComparisonCell, exact_values};
-use crate::judgement::{Basis, Estimate, Metric, Statistic, ValueLimit};
+use crate::judgement::{Basis, Estimate, Estimator, Metric, Statistic, ValueLimit};
 use crate::run::client_groups::{ClientGroup, Median};
 use crate::run::intervals::ComparisonIntervals;
 use crate::run::view::{Measure, RunView};
 
 /// Estimates the ratio of two groups, with an interval from their repeats if possible.
-pub(super) struct Estimator<'a> {
+pub(super) struct GroupEstimator<'a> {
+    pub noise: &'a NoiseOfRuns<'a>,
+    /// The indexes of each side's runs.
+    pub groups: Sides<&'a [usize]>,
+    pub cells: Sides<&'a ComparisonCell>,
+    pub candidate_count: usize,
+}
+
+impl Estimator for GroupEstimator<'_> {
+    fn estimate(&self, metric: &Metric) -> Option<Estimate> {
+        self.noise.estimate(metric, self.groups, self.cells)
+    }
+
+    fn candidate_count(&self) -> usize {
+        self.candidate_count
+    }
+}
+
+/// What the comparisons of a table share: the noise between its repeats, and within its runs.
+pub(super) struct NoiseOfRuns<'a> {
     runs: &'a [&'a RunView],
     metrics: &'a [Metric],
     /// One for each metric.
@@ -23,14 +42,14 @@ pub(super) struct Estimator<'a> {
     client_medians: Vec<Vec<OnceCell<Option<Median>>>>,
 }
 
-impl<'a> Estimator<'a> {
+impl<'a> NoiseOfRuns<'a> {
     pub fn new(
         runs: &'a [&'a RunView],
         metrics: &'a [Metric],
         cells: &[Vec<ComparisonCell>],
-    ) -> Estimator<'a> {
+    ) -> NoiseOfRuns<'a> {
         let variance = |metric| PooledVariance::of_typical_groups(&exact_values(cells, metric));
-        Estimator {
+        NoiseOfRuns {
             runs,
             metrics,
             variances: (0..metrics.len()).map(variance).collect(),
@@ -45,11 +64,10 @@ impl<'a> Estimator<'a> {
         intervals: Option<&'a ComparisonIntervals>,
         measure: Measure,
     ) -> Self {
-        Estimator { intervals: intervals.map(|intervals| (intervals, measure)), ..self }
+        NoiseOfRuns { intervals: intervals.map(|intervals| (intervals, measure)), ..self }
     }
 
-    /// `groups` has the indexes of each side's runs.
-    pub fn estimate(
+    fn estimate(
         &self,
         metric: &Metric,
         groups: Sides<&[usize]>,

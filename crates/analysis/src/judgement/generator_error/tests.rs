@@ -6,8 +6,8 @@ use fwit_run_file::warning::{WarningKind, WarningLevel};
 use super::*;
 use crate::judgement::sentence::{describe_conclusion, describe_open_figures, mark_unconfirmed};
 use crate::judgement::{
-    Conclusion, Estimate, EvidenceBuilder, Judgement, Outcome, Policy, Reason, RuleEvidence,
-    RunProfile, Scope, judge, judge_rule,
+    Conclusion, Estimate, Judgement, Outcome, Policy, Reason, RuleEvidence, RunProfile, Samples,
+    Scope, compare, judge_rule,
 };
 use crate::run::sample::sample_run_view;
 use crate::run::view::{LatencyBreakdown, OperationKind, RunView};
@@ -41,12 +41,8 @@ fn median(scope: Scope, [before_ms, after_ms]: [f64; 2]) -> Estimate {
 fn judge_pair(runs: Sides<&RunView>, measure: Measure, estimates: &[Estimate]) -> Judgement {
     let Sides { baseline, candidate } = runs.map(|run| RunProfile::from_run(run, measure));
     let chosen = Vec::from_iter(estimates.iter().map(|estimate| estimate.metric.clone().into()));
-    let estimator =
-        |metric: &Metric| estimates.iter().find(|known| known.metric == *metric).cloned();
-    judge(
-        EvidenceBuilder::new([&baseline], [&candidate], measure).build(&chosen, estimator),
-        Policy::Report,
-    )
+    let samples = Samples::new([&baseline], [&candidate], measure);
+    compare(&samples, &estimates.to_vec(), &chosen, Policy::Report)
 }
 
 fn headline(judgement: &Judgement) -> String {

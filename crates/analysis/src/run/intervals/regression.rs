@@ -22,8 +22,8 @@ use super::other_load::describe_other_load;
 use super::{PerSecondLatencies, find_interval_problem, relative_bucket_width};
 use crate::checks::{Check, CheckKind, CheckStatus};
 use crate::judgement::{
-    Estimate, EvidenceBuilder, Metric, Outcome, RuleEvidence, RunProfile, Scope, Statistic,
-    judge_rule,
+    Estimate, Metric, Outcome, Policy, RuleEvidence, RunProfile, Samples, Scope, Statistic,
+    compare, judge_rule,
 };
 use crate::run::view::{RunView, StatsRow};
 
@@ -98,11 +98,11 @@ impl BaselineChange {
             ..Estimate::new(metric.clone(), Sides::new(self.value, self.value * self.ratio))
         };
         let Sides { baseline, candidate: run } = runs.map(|run| RunProfile::from_run(run, measure));
-        let evidence = EvidenceBuilder::new([&baseline], [&run], measure)
-            .build(&[metric.clone().into()], |_| Some(measured.clone()));
-        let estimate = evidence.estimates.first().unwrap_or(&measured);
+        let samples = Samples::new([&baseline], [&run], measure);
+        let compared = compare(&samples, &measured, &[metric.clone().into()], Policy::Gate);
+        let estimate = compared.metrics.first().map_or(&measured, |judged| &judged.estimate);
         let sections = RuleEvidence { limit: rule.limit, section_ratios: self.section_ratio_range };
-        let verdict = judge_rule(estimate, &evidence.work, sections);
+        let verdict = judge_rule(estimate, samples.work(), sections);
         let [low, high] = estimate.interval.unwrap_or(self.section_ratio_range);
         let change = match high.is_finite() {
             true => {

@@ -1,13 +1,10 @@
-//! Builds the evidence of every kind of comparison: it asks an estimator for each chosen metric, and
-//! attaches what speaks against the estimate.
+//! The runs or periods of two compared sides. They attach to an estimate what speaks against it.
 
 use fwit_quantities::sides::Sides;
 use fwit_stats::repeats::geometric_mean;
 
-use super::evidence::{Estimate, Evidence, Reason};
+use super::evidence::{Estimate, Reason};
 use super::generator_error::{GeneratorError, GeneratorProfile};
-use super::metric::Metric;
-use super::metric_choice::ChosenMetric;
 use super::profile::RunProfile;
 use super::statistic::{Statistic, ValueLimit};
 use super::work::WorkDifference;
@@ -18,7 +15,7 @@ use crate::run::view::{Measure, Percentile};
 type Side<'a> = Vec<&'a RunProfile>;
 
 #[derive(Debug)]
-pub struct EvidenceBuilder<'a> {
+pub struct Samples<'a> {
     baseline: Side<'a>,
     candidate: Side<'a>,
     measure: Measure,
@@ -26,44 +23,26 @@ pub struct EvidenceBuilder<'a> {
     routed_clients: Sides<Option<ClientGroups>>,
 }
 
-impl<'a> EvidenceBuilder<'a> {
+impl<'a> Samples<'a> {
     /// Without profiles, as for a benchmark's numbers, there are no objections.
     pub(crate) fn new(
         baseline: impl IntoIterator<Item = &'a RunProfile>,
         candidate: impl IntoIterator<Item = &'a RunProfile>,
         measure: Measure,
-    ) -> EvidenceBuilder<'a> {
+    ) -> Samples<'a> {
         let baseline = Vec::from_iter(baseline);
         let candidate = Vec::from_iter(candidate);
         let work = compare_work(Sides::new(&baseline, &candidate));
         let routed_clients =
             Sides::new(&baseline, &candidate).map(|side| pool_routed_clients(side));
-        EvidenceBuilder { baseline, candidate, measure, work, routed_clients }
+        Samples { baseline, candidate, measure, work, routed_clients }
     }
 
     pub(crate) fn work(&self) -> &WorkDifference {
         &self.work
     }
 
-    /// A metric for which the estimator has no values stays in the evidence as unmeasured.
-    pub(crate) fn build(
-        &self,
-        metrics: &[ChosenMetric],
-        mut estimator: impl FnMut(&Metric) -> Option<Estimate>,
-    ) -> Evidence {
-        let mut evidence = Evidence { work: self.work.clone(), ..Evidence::default() };
-        for ChosenMetric { metric, role } in metrics {
-            match estimator(metric) {
-                Some(estimate) => evidence
-                    .estimates
-                    .push(self.with_objections(Estimate { role: *role, ..estimate })),
-                None => evidence.unmeasured.push(metric.clone()),
-            }
-        }
-        evidence
-    }
-
-    fn with_objections(&self, mut estimate: Estimate) -> Estimate {
+    pub(super) fn with_objections(&self, mut estimate: Estimate) -> Estimate {
         estimate.is_lower_bound = estimate.limits.iter().any(|limit| *limit != ValueLimit::Exact);
         estimate.flaw = self.find_flaw(&estimate);
         if estimate.are_bounds_apart && may_limits_reduce_change(&estimate) {
@@ -150,7 +129,7 @@ fn compare_work(sides: Sides<&Side>) -> WorkDifference {
     }
 }
 
-impl EvidenceBuilder<'_> {
+impl Samples<'_> {
     /// `estimate.is_lower_bound` must already be set.
     fn find_flaw(&self, estimate: &Estimate) -> Option<Reason> {
         flaw_of_limits(estimate).or_else(|| self.flaw_of_runs(estimate))
@@ -266,7 +245,7 @@ mod tests {
     use fwit_stats::sparse::SparseHistogram;
 
     use super::*;
-    use crate::judgement::statistic::Scope;
+    use crate::judgement::{Metric, Scope};
 
     /// A run with a hundred reads of each latency.
     fn profile(latencies_us: [u64; 2], is_steady: bool) -> RunProfile {
@@ -293,8 +272,7 @@ mod tests {
             repeats.push(profile([1_000, 9_000], false));
             let metric = Metric::new(Statistic::Percentile(0.5), Scope::Kind(OperationKind::Read));
             let mut estimate = Estimate::new(metric, Sides::new(3_000.0, 2_000.0));
-            EvidenceBuilder::new([&baseline], &repeats, Measure::Cluster)
-                .allow_for_peaks(&mut estimate);
+            Samples::new([&baseline], &repeats, Measure::Cluster).allow_for_peaks(&mut estimate);
             assert_eq!(matches!(estimate.flaw, Some(Reason::TwoPeaks)), has_peaks);
         }
     }
