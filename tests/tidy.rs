@@ -53,7 +53,10 @@ const ALLOWED_DEPENDENCIES: &[(&str, &[&str])] = &[
             "tasks",
         ],
     ),
-    ("tasks", &["quantities", "plan", "engine", "analysis", "runner", "worker-protocol"]),
+    (
+        "tasks",
+        &["quantities", "plan", "engine", "analysis", "runner", "view-model", "worker-protocol"],
+    ),
     ("export", &["quantities", "plan", "stats", "run-file", "analysis", "chart", "view-model"]),
     ("webdriver", &["process", "quantities", "plan", "stats", "run-file", "analysis"]),
     ("native-transport", &["process", "quantities", "plan", "engine", "analysis", "runner"]),

@@ -34,6 +34,7 @@ use fwit_plan::plan::{Plan, preset_plan};
 use fwit_plan::protocol::LoginCredentials;
 use fwit_quantities::sides::Sides;
 use fwit_view_model::experiment::experiment_headline;
+use fwit_view_model::experiment::stored_sentences::{list_warnings, with_sentences};
 use fwit_view_model::library::run_file_name;
 
 use self::ab_run::{AbRun, BASELINE_VARIANT};
@@ -239,7 +240,7 @@ impl<'a> AbContext<'a> {
             let (file, _) =
                 browsers::run_experiment_in_browsers(&file, &flags.browsers, stop, progress)?;
             let view = analyze_experiment(&file)?;
-            (file, view)
+            with_sentences((file, view))
         } else {
             ab_run.run_remaining_periods(&file)?
         };
@@ -350,12 +351,10 @@ fn print_summary_line(text: &str, use_stderr: bool) -> Result<()> {
 
 /// The machine-readable result. docs/reference/ab.md describes it.
 fn result_json(view: &ExperimentView, file: Option<&Path>) -> serde_json::Value {
-    let of_variants = view.judged.variants.iter().flat_map(|variant| variant.caveats.lines());
-    let warnings = of_variants.chain(view.notes.iter().cloned());
     serde_json::json!({
         "verdict": OverallVerdict::of_experiment(view),
         "answer": experiment_headline(view).text,
-        "warnings": Vec::from_iter(warnings),
+        "warnings": list_warnings(view),
         "pairs": view.pairs_used,
         "metrics": view.comparisons.primary_metrics(),
         "file": file.map(|path| path.display().to_string()),

@@ -11,6 +11,7 @@ use fwit_plan::json;
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::plan::split::check_rate_per_part;
 use fwit_plan::plan::{Plan, validate_plan};
+use fwit_view_model::experiment::stored_sentences::with_sentences;
 use fwit_view_model::library::run_file_name;
 
 use crate::browsers::{self, BrowserOutcomes, BrowserStopHandle};
@@ -101,6 +102,7 @@ fn run_in_browsers(
     let (file, browser_outcomes) =
         browsers::run_experiment_in_browsers(file, &flags.browsers, stop, progress)?;
     let view = fwit_analysis::experiment::analyze_experiment(&file)?;
+    let (file, view) = with_sentences((file, view));
     Ok(FinishedExperiment { file, view, browser_outcomes })
 }
 

@@ -20,6 +20,7 @@ use fwit_plan::plan::{Plan, serialization};
 use fwit_plan::text_encoding::{decode_text_file, to_utf8_without_bom, with_line_feeds};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::import_source::UNREAD_DATA;
+use fwit_view_model::experiment::stored_sentences::with_sentences;
 
 use crate::flags::ImportFlags;
 use crate::skipped_files::{is_unrelated, report_skipped_files};
@@ -120,7 +121,8 @@ fn open_imported_item(
             OpenedItem::Run(Box::new(LoadedRun::new(name, *file)))
         }
         ImportedItem::Experiment(bytes) => {
-            let (file, view) = fwit_analysis::experiment::read_and_analyze_experiment(&bytes)?;
+            let (file, view) =
+                with_sentences(fwit_analysis::experiment::read_and_analyze_experiment(&bytes)?);
             OpenedItem::Experiment(Box::new(LoadedExperiment { file, view }))
         }
         ImportedItem::Plan(json) => OpenedItem::Plan(Box::new(

@@ -189,11 +189,6 @@ pub fn with_checks(mut fields: Value, checks: &[Check]) -> Value {
 /// The fields of `--json` for a run. `file` is where it was saved. docs/reference/checks.md
 /// describes the fields.
 pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
-    let result = match &run.file.capacity {
-        Some(capacity) => fwit_view_model::run::capacity::capacity_headline(capacity),
-        None => fwit_view_model::run::verdict::run_verdict(run).headline,
-    };
-    let problem = fwit_view_model::run::checks::describe_worst_problem(run.file.checks.iter());
     let total = &run.total;
     let events = &run.file.subscribers;
     let events = (!events.list.is_empty())
@@ -201,7 +196,7 @@ pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
     let cleanup = run.file.cleanup.iter();
     let left_behind = cleanup.flat_map(|it| it.remaining.iter().chain(&it.left_behind));
     json!({
-        "answer": problem.into_iter().chain([result]).collect::<Vec<_>>().join(" "),
+        "answer": fwit_view_model::answer::Answer::of_run(run).headline.text,
         "requests": {
             "issued": total.issued,
             "errors": total.errors(),

@@ -15,6 +15,7 @@ use fwit_analysis::experiment::{Experiment, analyze_experiment};
 use fwit_analysis::judgement::failures::MAX_FAILED_PERIODS;
 use fwit_export::openmetrics::format_benchmark_for_scrape;
 use fwit_run_file::timeline::RunEndReason;
+use fwit_view_model::experiment::stored_sentences::with_sentences;
 use tempfile::TempDir;
 
 use super::builds;
@@ -154,8 +155,7 @@ fn finish_experiment(
     file.environment = run_metadata::environment_facts().into_iter().collect();
 
     let view = analyze_experiment(&file)?;
-    file.comparisons.clone_from(&view.comparisons);
-    Ok((file, view))
+    Ok(with_sentences((file, view)))
 }
 
 /// Adds the metrics that no earlier period reported. Returns the period's values in the order of

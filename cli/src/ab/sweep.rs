@@ -14,11 +14,12 @@ use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::{Setting, apply_settings, describe_settings, short_name_of_path};
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::Micros;
-use fwit_view_model::comparison::headline::headline_by_value;
+use fwit_view_model::answer::Answer;
 use fwit_view_model::document::{
     Block, Document, DocumentTable, Headline, TableCell, number_column, text_block, text_column,
 };
 use fwit_view_model::experiment::{change_cells, experiment_headline};
+use fwit_view_model::findings::Results;
 use fwit_view_model::run::checks::describe_check;
 use fwit_view_model::run::messages::format_planned_duration;
 use serde_json::json;
@@ -152,7 +153,8 @@ impl AbSweep {
         }
 
         let verdicts = verdicts_by_row(&views, labels.len());
-        let headline = headline_by_value(&labels, &verdicts).text;
+        let headline =
+            Answer::new(Results::ByValue { values: &labels, verdicts: &verdicts }).headline.text;
         let facts = vec![
             format!("{} pairs for each value", flags.pairs),
             "changes with 95 % confidence intervals".into(),

@@ -10,6 +10,7 @@
 
 mod analyze;
 pub mod benchmark;
+pub mod caveat;
 mod caveats;
 mod checks;
 mod client_groups;
@@ -36,6 +37,7 @@ pub mod view;
 pub use self::analyze::{
     ExperimentMetadata, ExperimentOutcome, analyze_experiment, assemble_experiment_result,
 };
+pub use self::benchmark::describe_failed_periods;
 pub use self::combine::{analyze_experiments_together, combine_experiments, experiment_from_plans};
 pub use self::compare::{VariantComparisons, compare_variants_with_first};
 pub use self::metrics::{PRIMARY_METRIC_NAMES, displayed_effect, more_pairs_label};

@@ -10,20 +10,22 @@
 
 pub mod by_clients;
 pub mod caveat;
+mod change_text;
 pub mod comparison;
 mod conclusion;
 mod estimator;
 mod evidence;
 pub mod failures;
+pub mod file_caveat;
 pub mod generator_error;
 pub mod health;
 mod judge;
 mod metric;
 pub(crate) mod metric_choice;
+pub mod open_figures;
 pub mod phases;
 mod profile;
 mod samples;
-pub mod sentence;
 pub mod series;
 pub mod single_run;
 pub mod standings;

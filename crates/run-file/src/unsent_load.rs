@@ -1,5 +1,9 @@
 //! Finds out whether a run has left too much of its load unsent, or has sent it to other nodes.
 
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
 use crate::browsers::incomplete_browsers_warning;
 use crate::format::RunFile;
 use crate::routed_reads::RoutedReads;
@@ -11,6 +15,26 @@ pub const MAX_UNSENT_SHARE: f64 = 0.05;
 
 /// If a larger share of the reads missed their routing, the run is not what its name says.
 const MAX_MISSED_SHARE: f64 = 0.05;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum UnsentLoad {
+    Arrivals { sent: u64, scheduled: u64, are_passes: bool },
+    ShrunkByMachine,
+}
+
+/// `only 224 of 1,200 scheduled requests were sent`.
+impl fmt::Display for UnsentLoad {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        match *self {
+            UnsentLoad::Arrivals { sent, scheduled, are_passes } => {
+                let [sent, scheduled] = [sent, scheduled].map(format_integer);
+                let noun = if are_passes { "passes" } else { "requests" };
+                write!(f, "only {sent} of {scheduled} scheduled {noun} were sent")
+            }
+            UnsentLoad::ShrunkByMachine => f.write_str("the load was smaller than planned"),
+        }
+    }
+}
 
 impl RunFile {
     /// Says how many reads missed their routing and why, if too many did without a fault or an election.
@@ -26,16 +50,18 @@ impl RunFile {
         })
     }
 
-    /// `only 224 of 1,200 scheduled requests were sent`, if too many are missing.
-    pub fn describe_unsent_load(&self) -> Option<String> {
-        let unsent = (self.unexpected_unsent_share() > MAX_UNSENT_SHARE).then(|| {
-            let noun = if self.flows.is_empty() { "requests" } else { "passes" };
-            let sent = format_integer(self.arrivals().saturating_sub(self.traffic.unsent));
-            format!("only {sent} of {} scheduled {noun} were sent", format_integer(self.arrivals()))
-        });
-        unsent.or_else(|| {
-            self.is_shrunk_by_machine().then(|| "the load was smaller than planned".into())
-        })
+    /// `None` unless too much is missing.
+    pub fn unsent_load(&self) -> Option<UnsentLoad> {
+        if self.unexpected_unsent_share() > MAX_UNSENT_SHARE {
+            let scheduled = self.arrivals();
+            let sent = scheduled.saturating_sub(self.traffic.unsent);
+            return Some(UnsentLoad::Arrivals {
+                sent,
+                scheduled,
+                are_passes: !self.flows.is_empty(),
+            });
+        }
+        self.is_shrunk_by_machine().then_some(UnsentLoad::ShrunkByMachine)
     }
 
     /// Whether the limits of the machine that sent the load have shrunk it, without a planned overload.

@@ -398,7 +398,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             events: &file.subscribers,
             health: file.health.verdict,
             is_final: self.is_drained_and_recorded(),
-            has_unsent_load: file.describe_unsent_load().is_some(),
+            has_unsent_load: file.unsent_load().is_some(),
             has_fixed_rate: file.plan.load.is_open(),
             measured_s,
             longest_outage: longest_outage.map(|outage| outage.duration),

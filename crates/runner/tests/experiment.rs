@@ -13,6 +13,7 @@ mod period_edges;
 
 use std::cell::{Cell, RefCell};
 
+use fwit_analysis::experiment::caveat::ExperimentCaveat;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::{ExperimentProgress, ReportedVerdict};
 use fwit_analysis::experiment::{
@@ -28,6 +29,7 @@ use fwit_quantities::units::Micros;
 use fwit_runner::experiment::ExperimentEnvironment;
 use fwit_test_support::erased::{AnyClock, AnyTransport};
 use fwit_test_support::test_run::run_experiment;
+use fwit_view_model::experiment::stored_sentences::{list_warnings, with_sentences};
 
 use crate::cluster::FakeCluster;
 
@@ -179,8 +181,8 @@ fn period_with_leader_change_is_included_and_noted() {
     assert!(outcome.periods.iter().all(|p| p.invalid.is_none()));
     let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
     assert_eq!(view.pairs_used, 8);
-    let reported = view.notes.iter().any(|n| n.contains("the leader changed in 1 period"));
-    assert!(reported, "{:?}", view.notes);
+    let warnings = list_warnings(&view).concat();
+    assert!(warnings.contains("the leader changed in 1 period"), "{warnings}");
 }
 
 #[test]
@@ -198,7 +200,7 @@ fn busy_machine_periods_count_and_verdict_warns() {
     assert!(outcome.periods.iter().all(|p| p.invalid.is_none()));
     let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
     assert_eq!(view.pairs_used, 8);
-    let warning = &view.judged.variants[0].caveats.lines()[0];
+    let warning = &list_warnings(&view)[0];
     assert!(warning.contains("The load generator was busy: times are up to 60"), "{warning}");
     // Reads take 5 ms with both variants, but the delay could hide a difference.
     let read =
@@ -270,7 +272,7 @@ fn experiment_can_be_extended_and_resumed() {
             && m.tests.verdict.is_difference(),
         "{m:?}"
     );
-    assert!(view.notes.iter().any(|n| n.starts_with("Results were seen before the end")));
+    assert!(view.judged.caveats.contains(&ExperimentCaveat::AddedPairs));
     // This verdict was already reported during the experiment.
     assert!(
         claims.borrow().iter().any(|c| c.metric == m.metric().name && c.verdict.is_difference())
@@ -344,5 +346,6 @@ fn unreachable_cluster_fails_immediately() {
 
 /// The sentence that the file stores.
 pub fn stored_headline(view: &fwit_analysis::experiment::view::ExperimentView) -> String {
-    serde_json::to_value(&view.comparisons).unwrap()[0]["headline"].as_str().unwrap().into()
+    let (file, _) = with_sentences((sample_experiment_file(), view.clone()));
+    serde_json::to_value(&file.comparisons).unwrap()[0]["headline"].as_str().unwrap().into()
 }

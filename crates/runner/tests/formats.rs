@@ -228,7 +228,7 @@ fn a_saved_experiment_keeps_its_verdict_and_explains_it_after_added_pairs() {
     );
     file.extended.push(Default::default());
     let view = experiment::analyze_experiment(&file).unwrap();
-    assert!(view.notes.concat().contains("need more pairs"), "{:?}", view.notes);
+    assert!(view.judged.caveats.contains(&experiment::caveat::ExperimentCaveat::AddedPairs));
     assert!(!stored_headline(&view).starts_with("No "), "{}", stored_headline(&view));
 }
 

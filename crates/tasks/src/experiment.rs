@@ -12,6 +12,7 @@ use fwit_plan::data::RunInputs;
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_quantities::units::Micros;
 use fwit_runner::experiment::ExperimentEnvironment;
+use fwit_view_model::experiment::stored_sentences::with_sentences;
 use fwit_worker_protocol::{FromWorker, OpenedExperiment, RunFailure, StartRequest};
 
 use crate::{RunHandle, TaskHost};
@@ -154,6 +155,7 @@ impl ExperimentTask {
         }
         let masked = self.experiment.with_masked_file(&self.inputs, api_key);
         experiment::assemble_experiment_result(&masked, outcome, metadata)
+            .map(with_sentences)
             .map_err(|error| error.to_string().into())
     }
 }

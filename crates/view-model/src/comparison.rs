@@ -1,17 +1,15 @@
-//! The runs of a comparison, and the wording of its judgement.
+//! The runs of a comparison, and what their judgement shows.
 
-pub mod caveats;
+pub(crate) mod caveats;
 pub mod change;
 pub mod changes;
 pub mod compared_runs;
 pub mod figures;
-pub mod finding;
-pub mod headline;
+pub(crate) mod finding;
 pub mod input;
 pub mod json;
-pub mod ranking;
+pub(crate) mod ranking;
 mod run_style;
-mod wording;
 
 #[cfg(test)]
 mod tests;

@@ -51,9 +51,10 @@ pub use self::table::{
     ColumnHeader, DocumentTable, IntervalPlot, RowKind, TableCell, number_column, text_column,
 };
 pub use self::traffic::part_blocks;
+pub use crate::caveat_lines::Caveats;
 pub use crate::headline::Headline;
 pub use fwit_analysis::checks::CheckStatus;
-pub use fwit_analysis::judgement::caveat::{Cause, Caveats};
+pub use fwit_analysis::judgement::caveat::Cause;
 
 #[derive(Clone, Debug, Default)]
 pub struct Document {

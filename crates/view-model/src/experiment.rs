@@ -1,5 +1,7 @@
 //! Describes an experiment: its design, progress, headline and compared metrics.
 
+pub mod stored_sentences;
+
 use std::sync::Arc;
 
 use fwit_analysis::experiment::Experiment;
@@ -8,7 +10,6 @@ use fwit_analysis::experiment::view::{
     ExperimentProgress, ExperimentView, MorePairs, PeriodView, ReportedVerdict,
 };
 use fwit_analysis::grouping::Grouping;
-use fwit_analysis::judgement::caveat::Caveats;
 use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::view::{Measure, RunView};
 use fwit_chart::axis::ChartAxis;
@@ -20,16 +21,16 @@ use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank
 use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_quantities::units::format_three_significant_digits;
 
+use crate::answer::Answer;
 use crate::charts::OptionalChart;
 use crate::charts::distributions::MIN_TAIL_SAMPLES;
 use crate::comparison::change::{CANT_TELL, ChangeDescription, NOT_COMPARABLE};
 use crate::comparison::compared_runs::RunStyle;
-use crate::comparison::headline::{ComparisonAnswer, experiment_answer};
 use crate::comparison::input::HeadlineInput;
 use crate::document::TableCell;
+use crate::findings::Results;
 use crate::headline::Headline;
 use crate::run::duration_format::format_whole_seconds;
-use crate::run::endpoints::EndpointLabels;
 
 /// The change and its confidence interval. A number that is zero in some periods has a difference in
 /// place of a ratio. The verdict has its own column, so a change that is not comparable stays.
@@ -60,17 +61,11 @@ pub(crate) fn variant_runs(view: &ExperimentView) -> Vec<&RunView> {
     runs.collect::<Option<_>>().unwrap_or_default()
 }
 
-/// `table` is the comparison of its variants. Removes from `caveats` what the headline says.
-pub(crate) fn answer_of(
-    view: &ExperimentView,
-    table: &Comparison,
-    caveats: &mut Caveats,
-) -> ComparisonAnswer {
+/// `table` is the comparison of its variants.
+pub(crate) fn answer_of(view: &ExperimentView, table: &Comparison) -> Answer {
     let (runs, names) = (&variant_runs(view), &table.grouping.names);
     let input = HeadlineInput { table, runs, whole_runs: runs, names, measure: Measure::Cluster };
-    let answer = experiment_answer(input, view, caveats);
-    let labels = EndpointLabels::new(runs);
-    ComparisonAnswer { headline: answer.headline.map(|it| labels.apply_to(it)), ..answer }
+    Answer::new(Results::Experiment(input, view))
 }
 
 /// An e-value: `21`, `>1000`; a dash if there is none.
@@ -193,7 +188,7 @@ pub(crate) fn variant_percentile_chart(
 }
 
 pub fn experiment_headline(view: &ExperimentView) -> Headline {
-    with_comparison(view, |table| answer_of(view, table, &mut view.caveats.clone()).headline)
+    with_comparison(view, |table| answer_of(view, table).headline)
 }
 
 /// Summarizes an experiment before its start, in one sentence.
@@ -300,8 +295,6 @@ mod tests {
                 count: 5_000,
                 points: vec![[0.0, 1.0, 0.9, 1.1], [0.5, 2.0, 1.9, 2.1]],
             }],
-            notes: vec![],
-            caveats: Default::default(),
             environment: vec![],
             calibration: vec![],
             plan: to_plan_file(&preset_plan("quick").unwrap()),

@@ -34,10 +34,9 @@ impl Headline {
         self.text.strip_prefix(Headline::FAILED).filter(|_| self.is_failure)
     }
 
-    #[must_use]
-    pub(crate) fn map(self, convert: impl Fn(&str) -> String) -> Headline {
-        let further = self.further.iter().map(|sentence| convert(sentence)).collect();
-        Headline { text: convert(&self.text), further, ..self }
+    /// 0 is its text.
+    pub(crate) fn sentence_mut(&mut self, index: usize) -> Option<&mut String> {
+        [&mut self.text].into_iter().chain(&mut self.further).nth(index)
     }
 }
 
@@ -47,4 +46,9 @@ impl FromIterator<String> for Headline {
         let text = sentences.next().unwrap_or_default();
         Headline { text, further: sentences.collect(), is_failure: false }
     }
+}
+
+/// In brackets, before the full stop.
+pub(crate) fn add_remark(sentence: &str, remark: &str) -> String {
+    format!("{} ({remark}).", sentence.trim_end_matches('.'))
 }

@@ -7,11 +7,15 @@
 //! All functions are pure, so everything the page shows can be tested natively with `cargo test -p
 //! fwit-view-model`.
 
+pub mod answer;
+mod caveat;
+mod caveat_lines;
 pub mod charts;
 pub mod comparison;
 pub mod document;
 pub mod experiment;
 mod filter_names;
+pub mod findings;
 mod headline;
 pub mod latency_format;
 pub mod library;
@@ -21,3 +25,4 @@ pub mod page;
 pub mod run;
 pub mod statistical_methods;
 pub mod tone;
+mod wording;

@@ -11,6 +11,7 @@ pub mod labels;
 pub mod order;
 mod plan_summary;
 pub mod published;
+mod run_card;
 pub mod search;
 pub mod selection;
 pub mod test_runs;

@@ -336,7 +336,7 @@ pub(super) fn evaluate_load_completed(file: &RunFile) -> StatusAndDetail {
         _ if let Some(missed) = file.describe_missed_routing() => (NotChecked, missed),
         RunEndReason::Stopped if is_aborted => (Inconclusive, "a threshold ended it early".into()),
         RunEndReason::Stopped => (Inconclusive, "it was stopped early".into()),
-        RunEndReason::Completed => match file.describe_unsent_load() {
+        RunEndReason::Completed => match file.unsent_load() {
             Some(unsent) => {
                 let is_most = are_most_requests(file.unexpected_unsent_share());
                 let status =

@@ -10,7 +10,7 @@ use fwit_stats::paired::{hodges_lehmann_estimate, hodges_lehmann_interval};
 
 use super::Experiment;
 use super::benchmark::fill_benchmark_view;
-use super::caveats::exclusion_reason;
+use super::caveats::{exclusion_reason, list_caveats};
 use super::compare::{Analysis, VariantComparisons, compare_variants};
 use super::format::{ExperimentFile, PeriodRecord};
 use super::judged::{JudgedExperiment, ReportedMetric};
@@ -38,9 +38,7 @@ pub(super) fn analyze_among_others(
     p_among_experiments: f64,
 ) -> Result<ExperimentView, RunFileError> {
     let compared = compare_variants(file, Analysis::Final { p_among_experiments })?;
-    let mut caveats = super::caveats::list_caveats(file, &compared);
-    let notes = caveats.lines();
-    compared.judged.iter().for_each(|variant| caveats.extend(variant.caveats.clone()));
+    let caveats = list_caveats(file, &compared);
     let mut variants = Vec::new();
     let mut curves = Vec::new();
     for index in 0..file.variants.len() {
@@ -69,8 +67,6 @@ pub(super) fn analyze_among_others(
         metrics: metrics.iter().map(|metric| (metric.name.clone(), unit_of(metric))).collect(),
         periods: build_period_views(file, &compared),
         drift: detect_drift_in_first_variant(file, &compared),
-        caveats,
-        notes,
         environment: Vec::from_iter(file.environment.clone()),
         calibration: Vec::from_iter(file.calibration.clone()),
         plan: file.base.clone(),
@@ -84,6 +80,7 @@ pub(super) fn analyze_among_others(
             variants: compared.judged,
             standings: compared.standings,
             benchmark_failure: None,
+            caveats,
         },
         variants,
         curves,
@@ -313,15 +310,25 @@ mod tests {
     use fwit_stats::histogram::new_latency_histogram;
 
     use super::*;
+    use crate::experiment::caveat::{ExperimentCaveat, PeriodCaveat};
     use crate::experiment::compare::tests::experiment_with_slowdown;
     use crate::experiment::merge::tests::sample_period;
+    use crate::judgement::caveat::Cause;
+    use crate::judgement::file_caveat::FileCaveat;
+
+    fn caveat_of(file: &ExperimentFile, cause: Cause) -> Option<ExperimentCaveat> {
+        analyze_experiment(file).unwrap().judged.caveats.into_iter().find(|it| it.cause() == cause)
+    }
+
+    fn in_first_pair_of_candidate(caveat: FileCaveat) -> ExperimentCaveat {
+        let cause = caveat.cause();
+        ExperimentCaveat::InSomePeriods(cause, vec![PeriodCaveat { variant: 1, pair: 0, caveat }])
+    }
 
     #[test]
     fn variants_with_different_clocks_are_compared_by_response_time() {
-        let has_clock_note =
-            |view: &ExperimentView| view.notes.iter().any(|n| n.contains("the same clock"));
         let mut file = experiment_with_slowdown(1.2);
-        assert!(!has_clock_note(&analyze_experiment(&file).unwrap()));
+        assert_eq!(caveat_of(&file, Cause::Clocks), None);
         for period in &mut file.periods {
             let page_clock = 100 * u64::from(period.variant);
             period.run.time_sources = TimeSourceCounts { wire: 1_000 - page_clock, page_clock };
@@ -329,7 +336,7 @@ mod tests {
             period.run.latency.retain(|l| l.measure == Measure::Response);
         }
         let view = analyze_experiment(&file).unwrap();
-        assert!(has_clock_note(&view), "{:?}", view.notes);
+        assert!(view.judged.caveats.contains(&ExperimentCaveat::DifferentClocks));
         assert!(view.judged.primaries().any(|m| m.metric().name.ends_with("p50")));
     }
 
@@ -340,8 +347,8 @@ mod tests {
         for period in &mut file.periods {
             period.run.health.add_hint(fwit_run_file::warning::WarningKind::RequestsWithheld, text);
         }
-        let note = format!("In each period: {text}");
-        assert!(analyze_experiment(&file).unwrap().notes.contains(&note));
+        let caveat = FileCaveat::Warnings(Cause::ExistingRecords, vec![text.into()]);
+        assert_eq!(caveat_of(&file, caveat.cause()), Some(ExperimentCaveat::InEachPeriod(caveat)));
     }
 
     #[test]
@@ -357,8 +364,11 @@ mod tests {
         for period in &mut file.periods {
             period.run.nodes = vec![node("n1", Some(400)), node("n9", None)];
         }
-        let notes = analyze_experiment(&file).unwrap().notes;
-        assert!(notes.contains(&"In each period: n9 did not respond.".into()), "{notes:?}");
+        let found = caveat_of(&file, Cause::SilentNodes);
+        let Some(ExperimentCaveat::InEachPeriod(FileCaveat::SilentNodes(nodes))) = found else {
+            panic!("{found:?}")
+        };
+        assert_eq!(Vec::from_iter(nodes.sentences()), ["n9 did not respond."]);
     }
 
     #[test]
@@ -369,10 +379,8 @@ mod tests {
             let text = format!("{} passes waited.", period.pair + 7);
             period.run.health.add_warning(WarningLevel::Limit, WarningKind::TooFewClients, text);
         }
-        let note =
-            format!("With {}, for example in pair 1: 7 passes waited.", file.variants[1].name);
-        let notes = analyze_experiment(&file).unwrap().notes;
-        assert!(notes.contains(&note), "{notes:?}");
+        let caveat = FileCaveat::Warnings(Cause::TooFewClients, vec!["7 passes waited.".into()]);
+        assert_eq!(caveat_of(&file, caveat.cause()), Some(in_first_pair_of_candidate(caveat)));
     }
 
     #[test]
@@ -387,9 +395,8 @@ mod tests {
                 health.add_warning(WarningLevel::Warning, kind, "Cached. Advice.");
             }
         }
-        let view = analyze_experiment(&file).unwrap();
-        let line = format!("With {}, for example in pair 1: Cached.", file.variants[1].name);
-        assert_eq!(view.caveats.line(crate::judgement::caveat::Cause::Timing), Some(&line));
+        let caveat = FileCaveat::TimingProblems(vec!["Cached.".into()]);
+        assert_eq!(caveat_of(&file, Cause::Timing), Some(in_first_pair_of_candidate(caveat)));
     }
 
     #[test]
@@ -397,8 +404,8 @@ mod tests {
         let mut file = experiment_with_slowdown(1.2);
         file.periods[4].invalid = Some("the leader changed from n1 to n2".into());
         let view = analyze_experiment(&file).unwrap();
-        let note = "2 of 20 periods are excluded. Details lists why.";
-        assert!(view.notes.iter().any(|n| n == note), "{:?}", view.notes);
+        let caveat = ExperimentCaveat::ExcludedPeriods { excluded: 2, all: 20 };
+        assert!(view.judged.caveats.contains(&caveat), "{:?}", view.judged.caveats);
         assert_eq!((view.periods.len(), view.pairs_used, view.min_pairs), (20, 9, 6));
         let out: Vec<_> = view.periods.iter().filter_map(|p| p.excluded.as_deref()).collect();
         assert_eq!(
@@ -410,20 +417,19 @@ mod tests {
         let curve = &view.curves[0];
         assert_eq!((curve.group.as_str(), curve.count), ("reads", 9_000));
         assert!(curve.points.iter().all(|[_, v, low, high]| low <= v && v <= high));
-        assert!(view.notes.iter().any(|n| n.contains("2 of 20 periods")), "{:?}", view.notes);
         // The view can be sent between worker and page.
         let bytes = postcard::to_stdvec(&view).unwrap();
-        assert_eq!(postcard::from_bytes::<ExperimentView>(&bytes).unwrap().periods, view.periods);
+        let received = postcard::from_bytes::<ExperimentView>(&bytes).unwrap();
+        assert_eq!(
+            (received.periods, received.judged.caveats),
+            (view.periods, view.judged.caveats)
+        );
     }
 
     #[test]
     fn reports_variant_with_occasional_stalls() {
         let mut file = experiment_with_slowdown(1.0);
-        let outlier_note = |file: &ExperimentFile| {
-            let notes = analyze_experiment(file).unwrap().notes;
-            notes.into_iter().find(|n| n.contains("were much worse than its others"))
-        };
-        assert_eq!(outlier_note(&file), None);
+        assert_eq!(caveat_of(&file, Cause::Outliers), None);
         for index in 0..file.periods.len() {
             let pair = file.periods[index].pair;
             let variant = file.periods[index].variant;
@@ -431,9 +437,12 @@ mod tests {
                 file.periods[index] = sample_period(pair, 1, index as u32, 6.0);
             }
         }
-        let note = outlier_note(&file).unwrap();
-        assert!(note.starts_with("2 of 10 periods of “sticky” were much worse"), "{note}");
-        assert!(note.contains("pair 3 (read p50 ") && note.contains("pair 8 ("), "{note}");
+        let Some(ExperimentCaveat::Outliers(found)) = caveat_of(&file, Cause::Outliers) else {
+            panic!("no outliers")
+        };
+        assert_eq!(Vec::from_iter(found.iter().map(|it| (it.variant, it.period_count))), [(1, 10)]);
+        let outliers = found[0].outliers.iter().map(|it| (it.pair, it.metric.name.as_str()));
+        assert_eq!(Vec::from_iter(outliers), [(2, "read p50"), (7, "read p50")]);
     }
 
     #[test]

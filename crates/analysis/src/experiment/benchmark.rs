@@ -8,7 +8,8 @@ use fwit_stats::design::PairOrder;
 use fwit_stats::error::StatsError;
 use fwit_stats::randomization::RandomizationTest;
 
-use super::compare::{describe_comparison, inference_design_for, stats_error_to_file_error};
+use super::caveat::ExperimentCaveat;
+use super::compare::{inference_design_for, stats_error_to_file_error};
 use super::comparisons_json::{ComparisonsJson, JsonExtras};
 use super::evidence::{ComparedPairs, choose_all, compare_pairs};
 use super::format::{
@@ -22,7 +23,6 @@ use super::paired::{PairTests, PairedValues};
 use super::view::{ExperimentView, MetricUnit, PeriodView};
 use crate::checks::CheckStatus::{Failed, NotChecked, Passed};
 use crate::checks::{Check, CheckKind, check_with_default_name};
-use crate::judgement::caveat::{Cause, Caveats};
 use crate::judgement::failures::judge_failed_periods;
 use crate::judgement::{DisplayUnit, Metric, Policy, Samples, Scope, Statistic};
 use crate::run::view::Measure;
@@ -92,10 +92,9 @@ fn compare_benchmark_variants(
     let excluded = Sides::new(0, 1).map(|variant| benchmark.count_periods(variant));
     let failed_periods = only_b_fails_check(tests, excluded);
     let collected = collect_metrics(&benchmark.metrics, &pairs, tests);
-    let mut caveats = list_metric_caveats(&benchmark.metrics, &collected, names);
+    let mut caveats = list_metric_caveats(&benchmark.metrics, &collected);
     if excluded.iter().any(|periods| periods.excluded > 0) {
-        let line = format!("{}. Their pairs are excluded.", failed_periods.detail);
-        caveats.add(Cause::ExcludedPeriods, line);
+        caveats.push(ExperimentCaveat::FailedPeriods(excluded));
     }
 
     let mut checks = vec![failed_periods];
@@ -123,13 +122,7 @@ fn compare_benchmark_variants(
         });
         primaries.push(reported);
     }
-    let headline = match &failure {
-        Some(failure) => format!("{} is worse: {failure}.", names.candidate),
-        None if is_useless => "Not checked: the numbers can't show a difference.".into(),
-        None => describe_comparison(file, pairs.len(), &judgement, names),
-    };
     view.judged.benchmark_failure = failure;
-    view.caveats.extend(caveats.clone());
     let orders = tests.permutations.order_counts();
     let judged = JudgedVariant {
         primaries,
@@ -140,7 +133,7 @@ fn compare_benchmark_variants(
         ..JudgedVariant::default()
     };
     view.comparisons = ComparisonsJson::default();
-    view.comparisons.push(names, &judged, JsonExtras { headline, ..JsonExtras::default() });
+    view.comparisons.push(names, &judged, JsonExtras::default());
     view.judged.variants = vec![judged];
     Ok(checks)
 }
@@ -173,12 +166,17 @@ fn validate_benchmark<'a>(
 
 /// The check that the command does not fail with B alone.
 fn only_b_fails_check(tests: &PairTests, periods: Sides<PeriodCounts>) -> Check {
-    let a = periods.baseline.excluded;
-    let b = periods.candidate.excluded;
-    let all = periods.candidate.total;
-    let VariantNames { a: a_name, b: b_name } = tests.variants;
-    let detail = format!("{b} of {all} periods of {b_name} failed, and {a} of {a_name}");
-    tests.new_check("failed periods").with_result(judge_failed_periods(a, b), detail)
+    let detail = describe_failed_periods(periods, Sides::new(tests.variants.a, tests.variants.b));
+    let status = judge_failed_periods(periods.baseline.excluded, periods.candidate.excluded);
+    tests.new_check("failed periods").with_result(status, detail)
+}
+
+/// `3 of 10 periods of B failed, and 0 of A`.
+pub fn describe_failed_periods(periods: Sides<PeriodCounts>, names: Sides<&str>) -> String {
+    let PeriodCounts { excluded, total } = periods.candidate;
+    let Sides { baseline, candidate } = names;
+    let of_baseline = periods.baseline.excluded;
+    format!("{excluded} of {total} periods of {candidate} failed, and {of_baseline} of {baseline}")
 }
 
 /// Checks that the metrics could have revealed a difference between the builds.
@@ -204,61 +202,39 @@ fn metrics_vary_check(family: &[PairedValues]) -> Check {
     }
 }
 
-/// A line for the first variant that has periods much worse than its others.
-fn describe_outliers(paired: &PairedValues, names: Sides<&str>) -> Option<String> {
+/// Of the first variant that has periods much worse than its others.
+fn find_outliers(paired: &PairedValues) -> Option<ExperimentCaveat> {
     // A value of zero has no logarithm.
     if paired.scale().is_some() {
         return None;
     }
     let sign = if paired.metric.is_higher_better() { -1.0 } else { 1.0 };
-    for (values, name) in paired.values.iter().zip(names) {
+    paired.values.iter().enumerate().find_map(|(variant, values)| {
         let badness = Vec::from_iter(values.iter().map(|value| sign * libm::log(*value)));
         let limit = OutlierLimit::of(&badness);
-        let count = badness.iter().filter(|value| limit.is_exceeded_by(**value)).count();
-        if count > 0 {
-            let all = values.len();
-            let number = &paired.metric.name;
-            return Some(format!(
-                "In {count} of {all} periods of {name}, {number} was much worse than in its others."
-            ));
-        }
-    }
-    None
+        let outliers = badness.iter().filter(|value| limit.is_exceeded_by(**value)).count();
+        let (all, metric) = (values.len(), paired.metric.clone());
+        (outliers > 0).then_some(ExperimentCaveat::OutlyingNumbers {
+            variant,
+            outliers,
+            all,
+            metric,
+        })
+    })
 }
 
-fn describe_assumed_directions(metrics: &[BenchmarkMetric]) -> Option<String> {
-    const MAX_NAMED: usize = 3;
-    let assumed = Vec::from_iter(metrics.iter().filter(|metric| metric.direction_assumed));
-    if assumed.is_empty() {
-        return None;
-    }
-    let mut names = Vec::new();
-    for metric in assumed.iter().take(MAX_NAMED) {
-        let direction = if metric.higher_is_better { "higher" } else { "lower" };
-        names.push(format!("a {direction} “{}”", metric.name));
-    }
-    if assumed.len() > MAX_NAMED {
-        names.push(format!("{} more", assumed.len() - MAX_NAMED));
-    }
-    Some(format!("Assumed to be better: {}. --better sets the direction.", names.join(", ")))
-}
-
-/// The caveats on a benchmark's metrics.
 fn list_metric_caveats(
     metrics: &[BenchmarkMetric],
-    collected: &CollectedMetrics,
-    names: Sides<&str>,
-) -> Caveats {
-    let mut caveats = Caveats::default();
-    caveats.add(Cause::AssumedDirection, describe_assumed_directions(metrics));
-    let outliers = collected.family.iter().find_map(|paired| describe_outliers(paired, names));
-    caveats.add(Cause::Outliers, outliers);
-    if !collected.incomplete.is_empty() {
-        let incomplete = collected.incomplete.join(", ");
-        let line = format!("Not compared, because some periods lack it: {incomplete}.");
-        caveats.add(Cause::MissingValues, line);
-    }
-    caveats
+    CollectedMetrics { family, incomplete, .. }: &CollectedMetrics,
+) -> Vec<ExperimentCaveat> {
+    let assumed = metrics.iter().filter(|metric| metric.direction_assumed);
+    let assumed = Vec::from_iter(assumed.map(BenchmarkMetric::to_metric));
+    let found = [
+        (!assumed.is_empty()).then_some(ExperimentCaveat::AssumedDirections(assumed)),
+        family.iter().find_map(find_outliers),
+        (!incomplete.is_empty()).then(|| ExperimentCaveat::IncompleteNumbers(incomplete.clone())),
+    ];
+    found.into_iter().flatten().collect()
 }
 
 impl BenchmarkMetric {

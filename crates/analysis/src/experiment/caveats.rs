@@ -1,204 +1,167 @@
-//! The caveats that concern all variants of an experiment.
+//! Finds the caveats that concern all variants of an experiment.
 
 use std::collections::BTreeSet;
 
 use fwit_run_file::format::OutcomeCounts;
-use fwit_run_file::text_format::{
-    format_count_with_noun, format_integer, format_percent, join_sentences, join_with_and,
-};
 use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
 
+use super::caveat::{EventCounts, ExperimentCaveat, PeriodCaveat};
 use super::compare::VariantComparisons;
 use super::format::{ExperimentFile, PeriodRecord};
 use super::metrics::{OperationGroup, count_outcomes, primary_metrics};
 use super::model::min_pairs_for_significance;
-use super::outlier_detection::{carryover_effect_note, outlier_period_note};
+use super::outlier_detection::{find_carryover, find_outlying_periods};
 use crate::judgement::Metric;
-use crate::judgement::caveat::{Cause, Caveats};
-use crate::judgement::health::{describe_problems_beside_delays, health_without_caveats};
+use crate::judgement::caveat::Cause;
+use crate::judgement::file_caveat::FileCaveat;
+use crate::judgement::health::{health_without_caveats, problems_beside_delays};
 use crate::run::silent_nodes::SilentNodes;
 
-pub(super) fn list_caveats(file: &ExperimentFile, compared: &VariantComparisons) -> Caveats {
-    let mut caveats = Caveats::default();
-    caveats.add(
-        Cause::EndedEarly,
-        file.problem
-            .as_ref()
-            .map(|reason| format!("It ended early: {}.", reason.trim_end_matches('.'))),
-    );
+pub(super) fn list_caveats(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+) -> Vec<ExperimentCaveat> {
+    let mut caveats = Vec::from_iter(file.problem.clone().map(ExperimentCaveat::EndedEarly));
     if file.benchmark.is_some() {
         return caveats;
     }
-    if compared.has_different_clocks {
-        let line = "The variants were not timed by the same clock, so response times are compared.";
-        caveats.add(Cause::Clocks, line.to_string());
-    }
-    if compared.judged.iter().any(|variant| variant.shown.work.mix_differs) {
-        caveats.add(Cause::Mix, "Only single operations are comparable.".to_string());
-    }
-    if compared.judged.iter().any(|variant| variant.shown.work.browser_limit.is_some()) {
-        let line = "It leaves figures undecided. Use a lighter load, or “fwit serve --native”.";
-        caveats.add(Cause::ClientDelay, line.to_string());
-    }
-    caveats.add(Cause::FewPairs, describe_lack_of_pairs(file, compared));
-    if !file.extended.is_empty() || file.design.stop_when_decided.is_some() {
-        let line =
-            "Results were seen before the end, so verdicts use e-values, which need more pairs.";
-        caveats.add(Cause::AddedPairs, line.to_string());
-    }
-    caveats.add(Cause::Outliers, outlier_period_note(file, compared));
-    caveats.add(Cause::Carryover, carryover_effect_note(file, compared));
+    let work = || compared.judged.iter().map(|variant| &variant.shown.work);
+    let has_seen_results = !file.extended.is_empty() || file.design.stop_when_decided.is_some();
+    let is_one_plan = file.variants.windows(2).all(|pair| pair[0].changes == pair[1].changes);
+    let reasons = file.periods.iter().filter_map(|it| exclusion_reason(file, compared, it));
+    let (excluded, all) = (reasons.count(), file.periods.len());
+    let found = [
+        compared.has_different_clocks.then_some(ExperimentCaveat::DifferentClocks),
+        work().any(|it| it.mix_differs).then_some(ExperimentCaveat::OtherMix),
+        work().any(|it| it.browser_limit.is_some()).then_some(ExperimentCaveat::LimitedByBrowser),
+        find_lack_of_pairs(file, compared),
+        has_seen_results.then_some(ExperimentCaveat::AddedPairs),
+        find_outlying_periods(file, compared),
+        find_carryover(file, compared),
+        find_errors(file),
+        find_leader_changes(file),
+        find_lost_events(file),
+        find_missing_metrics(file, compared),
+        (excluded > 0).then_some(ExperimentCaveat::ExcludedPeriods { excluded, all }),
+        is_one_plan.then_some(ExperimentCaveat::SamePlan),
+    ];
+    caveats.extend(found.into_iter().flatten());
     let by_period = Vec::from_iter(file.periods.iter().map(caveats_of_period));
-    for cause in BTreeSet::from_iter(by_period.iter().flat_map(Caveats::causes)) {
-        caveats.add(cause, describe_warnings(file, &by_period, cause));
+    for cause in BTreeSet::from_iter(by_period.iter().flatten().map(FileCaveat::cause)) {
+        caveats.push(combine_periods(file, &by_period, cause));
     }
-    caveats.add(Cause::Errors, describe_errors(file));
-    caveats.add(Cause::LeaderChanges, describe_leader_changes(file));
-    caveats.add(Cause::Events, event_delivery_note(file));
-    caveats.add(Cause::MissingValues, describe_missing_metrics(file, compared));
-    let excluded =
-        file.periods.iter().filter_map(|period| exclusion_reason(file, compared, period));
-    if let count @ 1.. = excluded.count() {
-        let line =
-            format!("{count} of {} periods are excluded. Details lists why.", file.periods.len());
-        caveats.add(Cause::ExcludedPeriods, line);
-    }
-    if file.variants.windows(2).all(|pair| pair[0].changes == pair[1].changes) {
-        let line =
-            "All variants run the same plan: this shows how much results vary without a change.";
-        caveats.add(Cause::SamePlan, line.to_string());
-    }
+    caveats.sort_by_key(ExperimentCaveat::cause);
     caveats
 }
 
-fn describe_lack_of_pairs(file: &ExperimentFile, compared: &VariantComparisons) -> Option<String> {
-    let needed = min_pairs_for_significance(file.variants.len());
-    if compared.pairs.len() < needed as usize {
-        return file
-            .ended
-            .map(|_| format!("No difference can be proven with fewer than {needed} pairs."));
-    }
-    let (baseline, others) = file.variants.split_first()?;
-    let (variant, uneven) = others.iter().zip(&compared.judged).find(|(_, judged)| {
-        judged.orders.iter().any(|count| (*count as usize) < MIN_PAIRS_PER_ORDER)
-    })?;
-    let [ab, ba] = uneven.orders;
-    Some(format!(
-        "{} ran first in {ab} pairs and {} in {ba}, which can't separate a difference from a drift. Add pairs.",
-        baseline.name, variant.name
-    ))
-}
-
-/// The primary metrics that a period lacks, or has only as a lower bound.
-fn describe_missing_metrics(
+fn find_lack_of_pairs(
     file: &ExperimentFile,
     compared: &VariantComparisons,
-) -> Option<String> {
+) -> Option<ExperimentCaveat> {
+    let needed = min_pairs_for_significance(file.variants.len());
+    if compared.pairs.len() < needed as usize {
+        return file.ended.map(|_| ExperimentCaveat::FewPairs { needed });
+    }
+    let (variant, uneven) = (1..).zip(&compared.judged).find(|(_, judged)| {
+        judged.orders.iter().any(|count| (*count as usize) < MIN_PAIRS_PER_ORDER)
+    })?;
+    Some(ExperimentCaveat::UnevenOrders { variant, orders: uneven.orders })
+}
+
+fn find_missing_metrics(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+) -> Option<ExperimentCaveat> {
     let periods = || compared.pairs.iter().flatten().map(|index| &compared.period_metrics[*index]);
-    let names_where = |matches: &dyn Fn(&Metric) -> bool| {
-        let matching = primary_metrics(&file.margins).into_iter().filter(matches);
-        let names = Vec::from_iter(matching.map(|metric| metric.name));
-        (!names.is_empty()).then(|| names.join(", "))
+    let metrics_where = |matches: &dyn Fn(&Metric) -> bool| {
+        Vec::from_iter(primary_metrics(&file.margins).into_iter().filter(matches))
     };
-    let listed = || {
-        compared
-            .judged
-            .iter()
-            .flat_map(|variant| variant.primaries.iter().chain(&variant.exploratory))
-    };
-    let missing = names_where(&|metric| {
+    let listed =
+        || compared.judged.iter().flat_map(|it| it.primaries.iter().chain(&it.exploratory));
+    let missing = metrics_where(&|metric| {
         listed().all(|pooled| pooled.metric() != metric)
             && periods().any(|period| period.has_requests_for(metric))
             && periods().any(|period| period.value_of(metric).is_none())
     });
     let bounded =
-        names_where(&|metric| periods().any(|period| period.has_only_lower_bound(metric)));
-    let lines = [
-        missing.map(|names| format!("A period had too few successful requests for {names}.")),
-        bounded.map(|names| {
-            format!("Because of abandoned requests, {names} may be higher than shown.")
-        }),
-    ];
-    join_sentences(lines.into_iter().flatten())
+        metrics_where(&|metric| periods().any(|period| period.has_only_lower_bound(metric)));
+    let has_any = !missing.is_empty() || !bounded.is_empty();
+    has_any.then_some(ExperimentCaveat::MissingMetrics { missing, bounded })
 }
 
 fn periods_of(file: &ExperimentFile, variant: usize) -> impl Iterator<Item = &PeriodRecord> {
     file.periods.iter().filter(move |period| period.variant as usize == variant)
 }
 
-fn caveats_of_period(period: &PeriodRecord) -> Caveats {
-    let run = &period.run;
-    let mut caveats = Caveats::from_compared_run(run, &SilentNodes::find(run));
+/// `None` if no variant has a value.
+fn by_variant<T>(file: &ExperimentFile, value_of: impl Fn(usize) -> Option<T>) -> Option<Vec<T>> {
+    Some(Vec::from_iter((0..file.variants.len()).filter_map(value_of))).filter(|it| !it.is_empty())
+}
+
+fn caveats_of_period(PeriodRecord { run, .. }: &PeriodRecord) -> Vec<FileCaveat> {
+    let mut caveats = FileCaveat::of_compared_run(run, &SilentNodes::find(run));
     // The verdicts already allow for the load generator's delays.
-    let problems = describe_problems_beside_delays(&health_without_caveats(&run.health));
-    caveats.add(Cause::Timing, problems.filter(|_| !run.plan.is_simulated()));
+    let health = health_without_caveats(&run.health);
+    let problems = Vec::from_iter(problems_beside_delays(&health).map(String::from));
+    if !problems.is_empty() && !run.plan.is_simulated() {
+        caveats.push(FileCaveat::TimingProblems(problems));
+    }
     caveats
 }
 
-/// A warning's counts are those of its period, so the first of each variant serves as an example.
-fn describe_warnings(file: &ExperimentFile, by_period: &[Caveats], cause: Cause) -> Option<String> {
-    if by_period.windows(2).all(|pair| pair[0].line(cause) == pair[1].line(cause)) {
-        return Some(format!("In each period: {}", by_period.first()?.line(cause)?));
+fn combine_periods(
+    file: &ExperimentFile,
+    by_period: &[Vec<FileCaveat>],
+    cause: Cause,
+) -> ExperimentCaveat {
+    let found = Vec::from_iter(by_period.iter().map(|it| it.iter().find(|it| it.cause() == cause)));
+    if let Some(Some(first)) = found.first()
+        && found.iter().all(|other| *other == Some(first))
+    {
+        return ExperimentCaveat::InEachPeriod((*first).clone());
     }
-    let examples = file.variants.iter().enumerate().filter_map(|(index, variant)| {
-        let periods = file.periods.iter().zip(by_period);
-        let (pair, line) = periods
-            .filter(|(period, _)| period.variant as usize == index)
-            .find_map(|(period, caveats)| Some((period.pair, caveats.line(cause)?)))?;
-        Some(format!("With {}, for example in pair {}: {line}", variant.name, pair + 1))
-    });
-    join_sentences(examples)
+    let example = |variant: usize| {
+        let mut periods =
+            file.periods.iter().zip(&found).filter(|(it, _)| it.variant as usize == variant);
+        periods.find_map(|(period, caveat)| {
+            Some(PeriodCaveat { variant, pair: period.pair, caveat: caveat.cloned()? })
+        })
+    };
+    ExperimentCaveat::InSomePeriods(cause, by_variant(file, example).unwrap_or_default())
 }
 
-fn describe_errors(file: &ExperimentFile) -> Option<String> {
-    let mut shares = Vec::new();
-    for (index, variant) in file.variants.iter().enumerate() {
-        let total: OutcomeCounts = periods_of(file, index)
+fn find_errors(file: &ExperimentFile) -> Option<ExperimentCaveat> {
+    let share = |variant| {
+        let total: OutcomeCounts = periods_of(file, variant)
             .map(|period| count_outcomes(&period.run, OperationGroup::All))
             .sum();
-        if total.errors() > 0 {
-            shares.push(format!("{} with {}", format_percent(total.error_share()), variant.name));
-        }
-    }
-    (!shares.is_empty()).then(|| format!("Requests failed: {}.", shares.join(", ")))
+        (total.errors() > 0).then(|| (variant, total.error_share()))
+    };
+    by_variant(file, share).map(ExperimentCaveat::ErrorShares)
 }
 
-fn describe_leader_changes(file: &ExperimentFile) -> Option<String> {
+fn find_leader_changes(file: &ExperimentFile) -> Option<ExperimentCaveat> {
     let has_changed =
         |p: &&PeriodRecord| matches!(&p.leader, [Some(before), Some(after)] if before != after);
-    let counts = file.variants.iter().enumerate().filter_map(|(index, variant)| {
-        let count = periods_of(file, index).filter(has_changed).count() as u64;
-        (count > 0)
-            .then(|| format!("{} of {}", format_count_with_noun(count, "period"), variant.name))
-    });
-    let counts = Vec::from_iter(counts);
-    (!counts.is_empty()).then(|| {
-        format!("The results include that the leader changed in {}.", join_with_and(&counts))
-    })
+    let count = |variant| {
+        let count = periods_of(file, variant).filter(has_changed).count() as u64;
+        (count > 0).then_some((variant, count))
+    };
+    by_variant(file, count).map(ExperimentCaveat::LeaderChanges)
 }
 
-/// A note on the delivered and lost events of each variant, if any was lost.
-fn event_delivery_note(file: &ExperimentFile) -> Option<String> {
-    let mut parts = Vec::new();
-    for (index, variant) in file.variants.iter().enumerate() {
-        let all = periods_of(file, index).map(|period| &period.run.subscribers);
+fn find_lost_events(file: &ExperimentFile) -> Option<ExperimentCaveat> {
+    let count = |variant| {
+        let all = periods_of(file, variant).map(|period| &period.run.subscribers);
         let active =
             Vec::from_iter(all.filter(|events| events.published > 0 && !events.list.is_empty()));
-        if active.is_empty() {
-            continue;
-        }
         let delivered =
             active.iter().map(|events| events.total_delivered()).fold(0, u64::saturating_add);
         let lost = active.iter().map(|events| events.total_lost()).fold(0, u64::saturating_add);
-        parts.push(format!(
-            "{} delivered and {} lost with {}",
-            format_integer(delivered),
-            format_integer(lost),
-            variant.name
-        ));
-    }
+        (!active.is_empty()).then_some(EventCounts { variant, delivered, lost })
+    };
     let is_lost = file.periods.iter().any(|period| period.run.subscribers.total_lost() > 0);
-    (is_lost && !parts.is_empty()).then(|| format!("Events: {}.", parts.join("; ")))
+    by_variant(file, count).filter(|_| is_lost).map(ExperimentCaveat::LostEvents)
 }
 
 /// Why a period is excluded from the comparison: it is invalid itself, or its pair is unusable.

@@ -61,7 +61,7 @@ fn load_completed_check(file: &ExperimentFile, view: &ExperimentView) -> Check {
         {
             (NotChecked, format!("{pairs}, but {withheld}"))
         }
-        (_, Some(RunEndReason::Completed)) => match describe_unsent_load(view) {
+        (_, Some(RunEndReason::Completed)) => match unsent_load(view) {
             Some(unsent) => {
                 let mut runs = view.variants.iter().filter_map(|variant| variant.run.as_ref());
                 let is_shrunk = runs.any(|run| run.file.is_shrunk_by_machine());
@@ -81,9 +81,9 @@ fn load_completed_check(file: &ExperimentFile, view: &ExperimentView) -> Check {
 }
 
 /// For the first variant whose periods together left load unsent.
-fn describe_unsent_load(view: &ExperimentView) -> Option<String> {
+fn unsent_load(view: &ExperimentView) -> Option<String> {
     view.variants.iter().find_map(|variant| {
-        let unsent = variant.run.as_ref()?.file.describe_unsent_load()?;
+        let unsent = variant.run.as_ref()?.file.unsent_load()?;
         Some(format!("with {}, {unsent}", variant.name))
     })
 }

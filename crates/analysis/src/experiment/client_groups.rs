@@ -11,8 +11,6 @@ use super::paired::{PairTests, PairedValues};
 use super::test_results::MetricUnit;
 use crate::judgement::by_clients::{ChangedClients, VerdictsByClients};
 use crate::judgement::metric_choice::for_client_groups;
-use crate::judgement::sentence::mark_unconfirmed;
-use crate::judgement::trade_off::TradeOffEvidence;
 use crate::judgement::{ChosenMetric, Judgement, Metric, Policy, Samples, Statistic};
 use crate::run::client_groups::ClientGroups;
 use crate::run::view::RunFile;
@@ -30,8 +28,6 @@ pub(super) struct JudgedGroups {
     pub changed_clients: BTreeMap<String, ChangedClients>,
     /// Without medians across groups.
     pub judgement: Judgement,
-    /// The sentence for the file.
-    pub trade_off: Option<String>,
 }
 
 impl GroupsOfVariants {
@@ -116,16 +112,6 @@ impl GroupsOfVariants {
             .map(|(tested, judged)| tests.report(tested, judged.verdict));
         let metrics = Vec::from_iter(metrics);
         let changed_clients = changed_clients.collect();
-        let trade_off = TradeOffEvidence {
-            judgement: &judgement,
-            of_all,
-            clients,
-            is_throughput_apart: false,
-            stale_share: None,
-        };
-        let trade_off = trade_off
-            .find()
-            .map(|it| mark_unconfirmed(it.describe(tests.variants.b), it.figures()));
-        Ok(JudgedGroups { metrics, changed_clients, judgement, trade_off })
+        Ok(JudgedGroups { metrics, changed_clients, judgement })
     }
 }

@@ -5,10 +5,9 @@ use std::collections::BTreeMap;
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_quantities::sides::Sides;
 use fwit_quantities::statistic::BetterDirection;
-use fwit_quantities::units::Micros;
 use fwit_run_file::RunFileError;
 use fwit_run_file::format::RunFile;
-use fwit_run_file::traffic_notes::describe_redirects;
+use fwit_run_file::traffic_notes::find_unusual_redirects;
 use fwit_stats::descriptive::upper_median;
 use fwit_stats::design::{PairOrder, aa_control_pairs};
 use fwit_stats::error::StatsError;
@@ -16,6 +15,7 @@ use fwit_stats::metric_family::InferenceDesign;
 use fwit_stats::randomization::RandomizationTest;
 use fwit_stats::shift::log_ratios_by_percentile;
 
+use super::caveat::ExperimentCaveat;
 use super::client_groups::{GroupsOfVariants, JudgedGroups};
 use super::comparisons_json::{ComparisonsJson, JsonExtras};
 use super::evidence::{
@@ -31,8 +31,6 @@ use super::model::{min_pairs_for_period_order, min_pairs_for_significance};
 use super::paired::{PairTests, PairedValues, TestedMetric, to_ratios};
 use super::test_results::{MetricUnit, PeriodCounts, VariantPercentileRatio};
 use crate::checks::Check;
-use crate::judgement::caveat::{Cause, Caveats};
-use crate::judgement::sentence::{describe_conclusion, describe_too_few_pairs, mark_unconfirmed};
 use crate::judgement::standings::Standings;
 use crate::judgement::work::{OutcomeShift, ResponseCounts, RunResponses};
 use crate::judgement::{
@@ -193,25 +191,21 @@ impl VariantComparisons {
         listed.extend(report_main_shift(&tests, &judgement, runs)?);
         let min_pairs = min_pairs_for_significance(file.variants.len());
         let checks = Vec::from_iter(listed.iter().map(|metric| tests.check(metric, min_pairs)));
-        let mut trade_off = None;
         let mut extras = JsonExtras::default();
         let mut judged = JudgedVariant {
             primaries: listed,
             orders: tests.permutations.order_counts(),
             excluded: indexes.map(|index| count_periods(file, index)),
-            caveats: list_warnings(names, runs, periods),
+            caveats: list_caveats(indexes, runs, periods),
             ..JudgedVariant::default()
         };
         if let Some(groups) =
             self.judge_client_groups(file, indexes, analysis, runs, &estimator, &judgement)?
         {
             judgement = groups.judgement;
-            trade_off = groups.trade_off;
             extras.changed_clients = Some(groups.changed_clients);
             judged.by_clients = groups.metrics;
         }
-        extras.headline = trade_off
-            .unwrap_or_else(|| describe_comparison(file, self.pairs.len(), &judgement, names));
         if analysis != Analysis::Interim {
             let tests = PairTests { p_among_experiments: 0.0, ..tests };
             let metrics = exploratory_metrics(&self.period_metrics, &file.margins);
@@ -303,26 +297,6 @@ impl VariantComparisons {
     /// The metrics of a variant's included periods.
     fn included_period_metrics(&self, variant: usize) -> Vec<&PeriodMetrics> {
         self.pairs.iter().filter_map(|pair| self.period_metrics.get(*pair.get(variant)?)).collect()
-    }
-}
-
-/// The sentence that the file stores.
-pub(super) fn describe_comparison(
-    file: &ExperimentFile,
-    pairs: usize,
-    judgement: &Judgement,
-    names: Sides<&str>,
-) -> String {
-    let needed = min_pairs_for_significance(file.variants.len());
-    match Conclusion::new(&[judgement]) {
-        conclusion
-            if pairs == 0 || conclusion == Conclusion::Undecided && pairs < needed as usize =>
-        {
-            describe_too_few_pairs(pairs as u32, needed)
-        }
-        conclusion => {
-            mark_unconfirmed(describe_conclusion(conclusion, names, ""), conclusion.claims())
-        }
     }
 }
 
@@ -465,61 +439,32 @@ fn percentages(shift: &OutcomeShift, periods: Sides<&[&RunFile]>) -> Vec<PairedV
     list
 }
 
-/// The warnings about the periods of two compared variants.
-fn list_warnings(
-    names: Sides<&str>,
+/// The caveats on the periods of two compared variants, which have these `indexes`.
+fn list_caveats(
+    indexes: Sides<usize>,
     runs: Sides<&[&RunFile]>,
     periods: Sides<&[&PeriodMetrics]>,
-) -> Caveats {
-    let mut warnings = Caveats::default();
-    warnings.add(Cause::Timing, generator_overload_warning(names, periods));
-    for (name, runs) in names.into_iter().zip(runs) {
-        warnings.add(Cause::Redirects, describe_redirects(name, runs));
-        let unsent = runs.iter().find_map(|run| run.describe_unsent_load());
-        warnings.add(
-            Cause::UnsentLoad,
-            unsent.map(|unsent| format!("In a period of “{name}”, {unsent}.")),
-        );
-    }
-    warnings
+) -> Vec<ExperimentCaveat> {
+    let sides = || indexes.into_iter().zip(runs);
+    let unsent = sides().find_map(|(variant, runs)| {
+        Some(ExperimentCaveat::UnsentLoad(variant, runs.iter().find_map(|run| run.unsent_load())?))
+    });
+    let redirects = sides().find_map(|(variant, runs)| {
+        Some(ExperimentCaveat::Redirects(variant, find_unusual_redirects(runs)?))
+    });
+    let delays = periods.map(median_delay);
+    let is_large =
+        |it: &ClientDelay| it.mean_us > MIN_REPORTED_MEAN_US || it.p99_us > MIN_REPORTED_P99_US;
+    let busy = delays.iter().any(is_large).then(|| ExperimentCaveat::BusyGenerator {
+        variant: indexes.candidate,
+        delay_us: delays.map(|delay| delay.p99_us),
+    });
+    [unsent, redirects, busy].into_iter().flatten().collect()
 }
 
 /// A delay is reported if its mean or its p99 exceeds this, µs.
 const MIN_REPORTED_MEAN_US: f64 = 5_000.0;
 const MIN_REPORTED_P99_US: f64 = 10_000.0;
-/// The delays of two variants are reported separately if they differ by more than this factor.
-const MAX_SIMILAR_RATIO: f64 = 1.5;
-
-/// A warning that the load generator was overloaded, if the delay is large enough to report.
-/// `periods` contains the periods of each variant.
-fn generator_overload_warning(
-    names: Sides<&str>,
-    periods: Sides<&[&PeriodMetrics]>,
-) -> Option<String> {
-    let delays = periods.map(median_delay);
-    let is_large = |delay: &ClientDelay| {
-        delay.mean_us > MIN_REPORTED_MEAN_US || delay.p99_us > MIN_REPORTED_P99_US
-    };
-    if !delays.iter().any(is_large) {
-        return None;
-    }
-
-    let p99 = delays.map(|delay| delay.p99_us);
-    let longer_us = p99.baseline.max(p99.candidate);
-    let shorter_us = p99.baseline.min(p99.candidate);
-    let times = if longer_us > MAX_SIMILAR_RATIO * shorter_us {
-        let Sides { baseline: a, candidate: b } = p99.map(|us| Micros(us as u64));
-        format!("{a} too long with “{}” and {b} with “{}”", names.baseline, names.candidate)
-    } else {
-        format!(
-            "{} too long with “{}” and “{}”",
-            Micros(longer_us as u64),
-            names.baseline,
-            names.candidate
-        )
-    };
-    Some(format!("The load generator was busy: times are up to {times}."))
-}
 
 fn median_delay(periods: &[&PeriodMetrics]) -> ClientDelay {
     ClientDelay {
@@ -623,8 +568,8 @@ pub(super) mod tests {
         file
     }
 
-    fn headline_of(compared: &VariantComparisons) -> String {
-        serde_json::to_value(&compared.json).unwrap()[0]["headline"].as_str().unwrap().into()
+    fn conclusion_of(compared: &VariantComparisons) -> Conclusion<'_> {
+        Conclusion::new(&[&compared.judged[0].shown])
     }
 
     #[test]
@@ -660,11 +605,7 @@ pub(super) mod tests {
         );
         assert!(read.tests.p <= read.tests.p_corrected && read.tests.p_corrected < 0.05);
         assert_eq!(c.primaries[0].tests.verdict, ReportedVerdict::NoRelevantDifference);
-        assert!(
-            headline_of(&compared).starts_with("Sticky: reads 5"),
-            "{}",
-            headline_of(&compared)
-        );
+        assert_eq!(conclusion_of(&compared).cost(), Some(&read.judged));
         assert!(read.tests.text.contains("sticky is 5"), "{}", read.tests.text);
         assert!(
             read.tests.text.contains("% slower than not sticky (95 % confidence interval +"),
@@ -697,8 +638,8 @@ pub(super) mod tests {
         let c = &compared.judged[0];
         assert!(
             c.primaries.iter().all(|m| m.tests.verdict != ReportedVerdict::Different),
-            "{}",
-            headline_of(&compared)
+            "{:?}",
+            conclusion_of(&compared)
         );
     }
 
@@ -712,12 +653,12 @@ pub(super) mod tests {
             period.invalid = Some("no".into());
         }
         let few = compare_variants_with_first(&file).unwrap();
-        let headline = headline_of(&few);
-        assert!(headline.ends_with(" % slower (unconfirmed)."), "{headline}");
+        let certainty = conclusion_of(&few).cost().map(|it| it.verdict.certainty());
+        assert_eq!(certainty, Some(crate::judgement::Certainty::Unconfirmed));
         file.periods.clear();
-        assert!(
-            headline_of(&compare_variants_with_first(&file).unwrap())
-                .contains("No pair of periods")
+        assert_eq!(
+            conclusion_of(&compare_variants_with_first(&file).unwrap()),
+            Conclusion::NoValues
         );
     }
 

@@ -20,22 +20,21 @@ pub struct ComparisonsJson(Vec<VariantComparison>);
 /// What only the JSON has of a comparison.
 #[derive(Default)]
 pub(super) struct JsonExtras {
-    pub headline: String,
     pub shift: Vec<(String, Vec<VariantPercentileRatio>)>,
     /// `None` unless the clients of a variant fall into groups.
     pub changed_clients: Option<BTreeMap<String, ChangedClients>>,
 }
 
 impl ComparisonsJson {
-    /// Adds the next variant.
+    /// Adds the next variant, without its sentences.
     pub(super) fn push(&mut self, names: Sides<&str>, judged: &JudgedVariant, extras: JsonExtras) {
         let convert = |list: &[ReportedMetric]| list.iter().map(MetricComparison::new).collect();
         self.0.push(VariantComparison {
             a: names.baseline.into(),
             b: names.candidate.into(),
             variant: self.0.len() as u32 + 1,
-            headline: extras.headline,
-            warnings: judged.caveats.lines(),
+            headline: String::new(),
+            warnings: Vec::new(),
             orders: judged.orders,
             excluded: judged.excluded,
             primaries: convert(&judged.primaries),
@@ -47,6 +46,13 @@ impl ComparisonsJson {
                 changed_clients,
             }),
         });
+    }
+
+    /// The view model words each variant's headline and caveats, before a file is saved.
+    pub fn set_sentences(&mut self, sentences: impl IntoIterator<Item = (String, Vec<String>)>) {
+        for (comparison, (headline, warnings)) in self.0.iter_mut().zip(sentences) {
+            (comparison.headline, comparison.warnings) = (headline, warnings);
+        }
     }
 
     /// Those of all variants, in one list.

@@ -3,8 +3,8 @@
 use fwit_quantities::sides::Sides;
 use serde::{Deserialize, Serialize};
 
+use super::caveat::ExperimentCaveat;
 use super::test_results::{MetricUnit, PeriodCounts, TestResults};
-use crate::judgement::caveat::Caveats;
 use crate::judgement::standings::Standings;
 use crate::judgement::{Basis, JudgedMetric, Judgement, Metric, Statistic};
 
@@ -18,9 +18,16 @@ pub struct JudgedExperiment {
     pub standings: Standings,
     /// If a benchmark fails with the candidate alone, the detail of that check.
     pub benchmark_failure: Option<String>,
+    /// Those that concern all variants.
+    pub caveats: Vec<ExperimentCaveat>,
 }
 
 impl JudgedExperiment {
+    /// Its own, and then those of each variant.
+    pub fn all_caveats(&self) -> impl Iterator<Item = &ExperimentCaveat> {
+        self.caveats.iter().chain(self.variants.iter().flat_map(|variant| &variant.caveats))
+    }
+
     /// Those of all variants.
     pub fn primaries(&self) -> impl Iterator<Item = &ReportedMetric> + Clone {
         self.variants.iter().flat_map(|variant| &variant.primaries)
@@ -43,7 +50,7 @@ pub struct JudgedVariant {
     /// The number of included pairs in which the baseline ran first, and in which this variant did.
     pub orders: [u32; 2],
     pub excluded: Sides<PeriodCounts>,
-    pub caveats: Caveats,
+    pub caveats: Vec<ExperimentCaveat>,
 }
 
 impl JudgedVariant {

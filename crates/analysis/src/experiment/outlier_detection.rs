@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 
 use fwit_quantities::sides::Sides;
-use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_stats::descriptive::{arithmetic_mean, sample_variance, upper_median};
 
+use super::caveat::{ExperimentCaveat, Outlier, VariantOutliers};
 use super::compare::VariantComparisons;
 use super::format::{ExperimentFile, MetricMargins};
 use super::metrics::primary_metrics;
@@ -62,78 +62,39 @@ impl OutlierLimit {
     }
 }
 
-/// The first metric in which a period is much worse than the others of its variant.
-struct Outlier {
-    metric: Metric,
-    badness: f64,
-    usual_badness: f64,
-}
-
-impl Outlier {
-    /// `read p50 300 ms instead of 41.0 ms`.
-    fn describe(&self) -> String {
-        let format_badness = |badness: f64| match self.metric.is_higher_better() {
-            true => {
-                format!("{}/s", format_three_significant_digits(libm::exp(-badness)))
-            }
-            false => Micros(libm::exp(badness) as u64).to_string(),
-        };
-        let name = &self.metric.name;
-        let value = format_badness(self.badness);
-        let usual = format_badness(self.usual_badness);
-        format!("{name} {value} instead of {usual}")
-    }
-}
-
-#[derive(Default)]
-struct VariantOutliers {
-    /// By the period's index in the file.
-    by_period: BTreeMap<usize, Outlier>,
-    period_count: usize,
-}
-
-fn find_outliers(compared: &VariantComparisons, variant: usize) -> VariantOutliers {
-    let mut found = VariantOutliers::default();
+fn find_outliers(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+    variant: usize,
+) -> VariantOutliers {
+    let (mut by_period, mut period_count) = (BTreeMap::new(), 0);
     for metric in primary_metrics(&MetricMargins::default()) {
         // A median across groups of clients jumps between them from one period to the next.
         if compared.judged.iter().any(|variant| variant.is_split_by_clients(&metric)) {
             continue;
         }
         let periods = list_badness(compared, &metric, variant);
-        found.period_count = found.period_count.max(periods.len());
+        period_count = period_count.max(periods.len());
         let limit = OutlierLimit::of(&Vec::from_iter(periods.iter().map(|period| period.badness)));
+        let sign = if metric.is_higher_better() { -1.0 } else { 1.0 };
         for PeriodBadness { period, badness } in periods {
             if limit.is_exceeded_by(badness) {
-                let outlier =
-                    Outlier { metric: metric.clone(), badness, usual_badness: limit.median };
-                found.by_period.entry(period).or_insert(outlier);
+                let [value, usual] = [badness, limit.median].map(|it| libm::exp(sign * it));
+                let (pair, metric) = (file.periods[period].pair, metric.clone());
+                by_period.entry(period).or_insert(Outlier { pair, metric, value, usual });
             }
         }
     }
-    found
+    VariantOutliers { variant, period_count, outliers: by_period.into_values().collect() }
 }
 
-/// Names the outlier periods of each variant.
-pub(super) fn outlier_period_note(
+pub(super) fn find_outlying_periods(
     file: &ExperimentFile,
     compared: &VariantComparisons,
-) -> Option<String> {
-    let mut notes = Vec::new();
-    for (index, variant) in file.variants.iter().enumerate() {
-        let VariantOutliers { by_period, period_count } = find_outliers(compared, index);
-        let pairs = Vec::from_iter(by_period.iter().map(|(period, outlier)| {
-            format!("pair {} ({})", file.periods[*period].pair + 1, outlier.describe())
-        }));
-        if !pairs.is_empty() {
-            notes.push(format!(
-                "{} of {period_count} periods of “{}” were much worse than its others: {}.",
-                pairs.len(),
-                variant.name,
-                pairs.join(", ")
-            ));
-        }
-    }
-    (!notes.is_empty()).then(|| notes.join(" "))
+) -> Option<ExperimentCaveat> {
+    let all = (0..file.variants.len()).map(|variant| find_outliers(file, compared, variant));
+    let found = Vec::from_iter(all.filter(|variant| !variant.outliers.is_empty()));
+    (!found.is_empty()).then_some(ExperimentCaveat::Outliers(found))
 }
 
 /// Minimum number of periods that must follow each variant for a carryover test.
@@ -142,25 +103,19 @@ const MIN_PERIODS_PER_PREDECESSOR: usize = 4;
 /// by chance in about one of 500 comparisons.
 const MIN_CARRYOVER_T_STATISTIC: f64 = 4.0;
 
-/// A note if periods after one variant are slower than periods after another, whatever they run.
-pub(super) fn carryover_effect_note(
+/// Whether periods after one variant are slower than periods after another, whatever they run.
+pub(super) fn find_carryover(
     file: &ExperimentFile,
     compared: &VariantComparisons,
-) -> Option<String> {
+) -> Option<ExperimentCaveat> {
     for metric in primary_metrics(&file.margins) {
         for variant in 1..file.variants.len() {
             let residuals = residuals_by_predecessor(file, compared, &metric, variant);
             let Some(effect) = significant_carryover(&residuals, metric.log_margin()) else {
                 continue;
             };
-            let first = &file.variants[0].name;
-            let other = &file.variants[variant].name;
-            let (slow, fast) = if effect > 0.0 { (other, first) } else { (first, other) };
-            return Some(format!(
-                "Periods after “{slow}” are worse than periods after “{fast}” ({}). Use a longer \
-                 settle time, or for `fwit ab`, --one-at-a-time.",
-                metric.name
-            ));
+            let (slow, fast) = if effect > 0.0 { (variant, 0) } else { (0, variant) };
+            return Some(ExperimentCaveat::Carryover { slow, fast, metric });
         }
     }
     None

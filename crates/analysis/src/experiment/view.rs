@@ -9,9 +9,9 @@ use fwit_run_file::labels::{EditTimes, UserLabels};
 use fwit_run_file::membership::TestMembership;
 use serde::{Deserialize, Serialize};
 
+use super::caveat::ExperimentCaveat;
 use super::judged::{JudgedExperiment, only_between_threads};
 use crate::environment::marks_simulation;
-use crate::judgement::caveat::{Cause, Caveats};
 use crate::run::view::{RunEndReason, RunView};
 
 pub use super::comparisons_json::ComparisonsJson;
@@ -130,9 +130,6 @@ pub struct ExperimentView {
     pub drift: Vec<DriftView>,
     /// Percentile curves.
     pub curves: Vec<PercentileCurveView>,
-    pub caveats: Caveats,
-    /// The lines of the caveats that are not among the warnings of the comparisons.
-    pub notes: Vec<String>,
     /// Browser and machine: label and text.
     pub environment: Vec<(String, String)>,
     /// Results of a calibration before the start.
@@ -152,7 +149,7 @@ impl ExperimentView {
 
     /// Whether a figure is undecided because of the browser.
     pub fn is_limited_by_browser(&self) -> bool {
-        self.caveats.line(Cause::ClientDelay).is_some()
+        self.judged.caveats.contains(&ExperimentCaveat::LimitedByBrowser)
     }
 
     /// Whether it ran on simulated clusters, without sending requests.

@@ -1,71 +1,9 @@
-//! What else the reader of a result should know: one title and one line for each cause.
+//! The causes of caveats, which give them their order and their titles.
 
-use std::collections::BTreeMap;
-
-use fwit_run_file::format::RunFile;
-use fwit_run_file::text_format::join_sentences;
-use fwit_run_file::warning::{RunWarning, WarningKind};
+use fwit_run_file::warning::WarningKind;
 use serde::{Deserialize, Serialize};
 
 use super::evidence::Reason;
-use crate::run::silent_nodes::SilentNodes;
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Caveats(BTreeMap<Cause, String>);
-
-impl Caveats {
-    /// The caveats of the warnings that have their own. A line has all texts of its cause.
-    pub fn from_warnings<'a>(warnings: impl IntoIterator<Item = &'a RunWarning>) -> Self {
-        let mut lines = BTreeMap::new();
-        for RunWarning { kind, text, .. } in warnings {
-            let Some(cause) = Cause::from_warning(*kind) else { continue };
-            lines
-                .entry(cause)
-                .and_modify(|line| *line = format!("{line} {text}"))
-                .or_insert_with(|| text.clone());
-        }
-        Self(lines)
-    }
-
-    /// What a comparison repeats from each run or period, because it does not show their results.
-    pub fn from_compared_run(file: &RunFile, nodes: &SilentNodes) -> Self {
-        let mut caveats = Self::from_warnings(&file.health.warnings);
-        caveats.add(Cause::UnsentLoad, file.describe_incomplete_parts());
-        caveats.add(Cause::SilentNodes, join_sentences(nodes.sentences()));
-        caveats
-    }
-
-    /// A cause keeps its first line.
-    pub fn add(&mut self, cause: Cause, line: impl Into<Option<String>>) {
-        if let Some(line) = line.into() {
-            self.0.entry(cause).or_insert(line);
-        }
-    }
-
-    pub(crate) fn extend(&mut self, other: Caveats) {
-        other.0.into_iter().for_each(|(cause, line)| self.add(cause, line));
-    }
-
-    pub fn remove(&mut self, cause: Cause) {
-        self.0.remove(&cause);
-    }
-
-    pub fn line(&self, cause: Cause) -> Option<&String> {
-        self.0.get(&cause)
-    }
-
-    pub fn causes(&self) -> impl Iterator<Item = Cause> {
-        self.0.keys().copied()
-    }
-
-    pub fn iter(&self) -> impl Iterator<Item = (Cause, &String)> {
-        self.0.iter().map(|(cause, line)| (*cause, line))
-    }
-
-    pub fn lines(&self) -> Vec<String> {
-        self.0.values().cloned().collect()
-    }
-}
 
 /// The most serious comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -289,7 +289,7 @@ impl Judgement {
     }
 
     /// Those that are equivalent for all operations, or for reads and for writes.
-    pub(super) fn equivalent_statistics(&self) -> Vec<Statistic> {
+    pub fn equivalent_statistics(&self) -> Vec<Statistic> {
         let mut statistics = Vec::new();
         for judged in self.metrics.iter().filter(|judged| judged.is_broad()) {
             let statistic = judged.estimate.metric.statistic;
@@ -312,7 +312,7 @@ impl Judgement {
 
     /// Whether a figure of all operations, reads or writes has no verdict of equivalence. Latencies
     /// without any tail lack one.
-    pub(super) fn lacks_broad_figure(&self) -> bool {
+    pub fn lacks_broad_figure(&self) -> bool {
         let broad = || self.metrics.iter().filter(|judged| judged.is_broad());
         let has_latency = broad().any(|judged| judged.estimate.metric.is_typical_latency());
         let has_tail = broad().any(|judged| judged.estimate.metric.is_tail());

@@ -30,18 +30,14 @@ pub fn displayed_verdict(health: &GeneratorHealth) -> HealthVerdict {
     }
 }
 
-/// Leaves out the load generator's own delays, because those matter only above a certain size.
-pub fn describe_problems_beside_delays(health: &GeneratorHealth) -> Option<String> {
-    join_problems(problems_beside_delays(health))
-}
-
 /// The main `reason`, followed by the problems that it does not cover.
 pub fn with_other_problems(reason: &str, health: &GeneratorHealth) -> String {
     let others = problems_beside_delays(health).filter(|problem| *problem != reason);
     join_problems([reason].into_iter().chain(others)).unwrap_or_default()
 }
 
-fn problems_beside_delays(health: &GeneratorHealth) -> impl Iterator<Item = &str> {
+/// Leaves out the load generator's own delays, because those matter only above a certain size.
+pub fn problems_beside_delays(health: &GeneratorHealth) -> impl Iterator<Item = &str> {
     let delays = health.client_side_warnings();
     health
         .problems()
@@ -50,7 +46,8 @@ fn problems_beside_delays(health: &GeneratorHealth) -> impl Iterator<Item = &str
         .map(first_sentence)
 }
 
-fn join_problems<'a>(mut problems: impl Iterator<Item = &'a str>) -> Option<String> {
+/// Quotes the first few, and counts the others.
+pub fn join_problems<'a>(mut problems: impl Iterator<Item = &'a str>) -> Option<String> {
     const MAX_QUOTED_PROBLEMS: usize = 3;
     let mut sentences =
         Vec::from_iter(problems.by_ref().take(MAX_QUOTED_PROBLEMS).map(String::from));

@@ -135,7 +135,7 @@ impl RunProfile {
                 .map(|(planned, sent)| (planned.into(), sent.into()))
                 .collect(),
             capacity_limit: file.capacity.as_ref().map(|search| search.limit.clone()),
-            has_unsent_load: file.describe_unsent_load().is_some() || has_incomplete_parts,
+            has_unsent_load: file.unsent_load().is_some() || has_incomplete_parts,
             has_incomplete_parts,
             requested_rate: load.is_open().then(requested_rate),
             latency_step_us: latency_step_us(file),

@@ -228,7 +228,7 @@ impl<'a> TradeOff<'a> {
         self.named.iter().flat_map(|clause| &clause.figures).copied()
     }
 
-    /// Experiment files store this sentence. `name` is that of the candidate.
+    /// `name` is that of the candidate.
     pub fn describe(&self, name: &str) -> String {
         format!("{}: {}.", capitalize_generated(name), describe_clauses(&self.named))
     }

@@ -56,7 +56,7 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
             longest_outage_with_pauses: run.file.longest_outage_with_pauses_us.map(Micros),
             longest_observed_outage: run.file.longest_observed_outage_us.map(Micros),
             pauses: run.file.traffic.pauses,
-            has_unsent_load: run.file.describe_unsent_load().is_some(),
+            has_unsent_load: run.file.unsent_load().is_some(),
             has_fixed_rate: run.file.plan.load.is_open(),
             is_final: true,
         }

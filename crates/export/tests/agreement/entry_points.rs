@@ -16,7 +16,8 @@ use fwit_analysis::run::intervals::regression::{
     RunWithView, evaluate_baseline_rules, parse_baseline_rule,
 };
 use fwit_analysis::run::view::{Measure, Percentile, RunEndReason, RunFile, RunView};
-use fwit_view_model::comparison::headline::trend_headline;
+use fwit_view_model::answer::Answer;
+use fwit_view_model::findings::Results;
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::trend::{LocalTime, RunTrend};
 
@@ -121,7 +122,7 @@ pub fn trend(sides: &[Vec<Run>; 2]) -> Statement {
     let trend = RunTrend::from_cards(&Vec::from_iter(&cards), false, |_| LocalTime::default());
     let step = fwit_analysis::judgement::series::main_step(&trend.steps);
     let findings = step.into_iter().flat_map(|step| step.conclusion().findings());
-    Statement::of_judged(Some(trend_headline(&trend).text), findings)
+    Statement::of_judged(Some(Answer::new(Results::Trend(&trend)).headline.text), findings)
 }
 
 /// Each pair's variants, in the order in which they run.

@@ -12,7 +12,7 @@ use fwit_engine::load::request_log::{LoggedRequest, RequestLog, RequestOrigin};
 use fwit_plan::plan::serialization::parse_plan;
 use fwit_stats::random::RandomStream;
 use fwit_test_support::simulated::simulate_with_log;
-use fwit_view_model::run::verdict::run_verdict;
+use fwit_view_model::answer::Answer;
 use serde_json::{Value, json};
 
 use super::comparisons::compare;
@@ -144,7 +144,7 @@ fn groups_that_differ_twofold_are_named_and_the_headline_covers_each_that_double
         false_alarms += u32::from(sticky.run.1.latency_groups.has_multiple_groups());
         if apart.spread("get") >= 2.0 {
             twofold += 1;
-            let cause = run_verdict(&apart.run.1).cause.unwrap_or_default();
+            let cause = Answer::of_run(&apart.run.1).headline.reason();
             named += u32::from(cause.contains(" read in ") || cause.contains(" reads in "));
         }
 

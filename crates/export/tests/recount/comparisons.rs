@@ -11,8 +11,9 @@ use fwit_analysis::run::intervals::{ComparisonIntervalsJob, PerSecondLatencies};
 use fwit_analysis::run::select::ComparedPart;
 use fwit_analysis::run::single_runs_json::single_runs_json;
 use fwit_analysis::run::view::{Measure, Percentile, RunView, ThresholdResult};
-use fwit_view_model::comparison::headline::comparison_answer;
-use fwit_view_model::comparison::input::HeadlineInput;
+use fwit_view_model::answer::Answer;
+use fwit_view_model::comparison::input::{HeadlineInput, ShownFigures};
+use fwit_view_model::findings::Results;
 use serde_json::Value;
 
 use super::reference::Request;
@@ -60,8 +61,8 @@ pub fn compare(parts: &[&(RunFile, RunView)]) -> Compared {
 pub fn headline_of(table: &Comparison, runs: &[&RunView]) -> (String, Vec<JudgedMetric>) {
     let names = &Vec::from_iter((0..runs.len()).map(run_letter));
     let input = HeadlineInput { table, runs, whole_runs: runs, names, measure: Measure::Cluster };
-    let answer = comparison_answer(input, &mut Default::default(), false);
-    (answer.headline.text, answer.findings)
+    let answer = Answer::new(Results::Comparison(input, ShownFigures::UNFILTERED));
+    (answer.headline.text, answer.focus.figures)
 }
 
 /// The values, changes and certainty marks of all latencies, rates and errors.

@@ -3,7 +3,8 @@
 use fwit_analysis::run::select::build_selection_view;
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{Percentile, RunView};
-use fwit_view_model::document::run::{run_document, run_headline};
+use fwit_view_model::answer::run_headline;
+use fwit_view_model::document::run::run_document;
 use fwit_view_model::document::{Block, ChartPanel, DocumentTable, MetricTile, RunFilters};
 
 use super::*;

@@ -4,8 +4,8 @@ use fwit_analysis::judgement::Outcome;
 use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_quantities::units::Micros;
 use fwit_test_support::rest_api::RestApi;
+use fwit_view_model::answer::Answer;
 use fwit_view_model::document::{Block, TableCell};
-use fwit_view_model::run::verdict::run_verdict;
 
 use super::views::{record, run_with_outage};
 use super::*;
@@ -47,7 +47,7 @@ fn slowdown_of(run: &RunView) -> Option<(usize, Percentile, f64)> {
 #[test]
 fn a_spike_of_three_seconds_is_a_slowdown() {
     let run = run_with_spike(6, |_| 200);
-    let headline = run_verdict(&run).headline;
+    let headline = Answer::of_run(&run).headline.text;
     assert!(matches!(slowdown_of(&run), Some((1, Percentile::P50, 9.0..=11.0))), "{headline}");
     assert_eq!(slowdown_of(&run_with_spike(6, |_| 22)), None);
 }

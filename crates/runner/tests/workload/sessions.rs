@@ -128,7 +128,7 @@ fn sessions_order_and_counts_match_the_servers_log() {
                 file.health.warning(WarningKind::TooFewClients).is_some(),
                 is_short_of_clients
             );
-            assert_eq!(file.describe_unsent_load().is_some(), is_short_of_clients);
+            assert_eq!(file.unsent_load().is_some(), is_short_of_clients);
             // Neither pauses nor the wait for a client are the server's time.
             let view = build_run_view(&file);
             assert!(

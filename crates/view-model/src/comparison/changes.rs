@@ -18,7 +18,7 @@ use crate::name_parts::is_part_of_name;
 const MAX_NAMED_CHANGES: usize = 3;
 
 /// A run, or the repeats of a group.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct ChangedSide<'a> {
     pub name: &'a str,
     pub runs: Vec<&'a RunView>,
@@ -225,14 +225,14 @@ fn differing_values(grouping: &Grouping, dimension: &Dimension) -> Option<Vec<St
 
 const MAX_LISTED_LEADERS: usize = 3;
 
-/// `None` unless the runs that have a leader had different ones.
-pub(crate) fn describe_other_leaders(runs: &[&RunView]) -> Option<String> {
-    let leaders = Vec::from_iter(runs.iter().filter_map(|run| describe_leaders(run)));
-    Some(format!("The leaders were {}.", join_if_different(&leaders)?))
+/// The leaders of each run that had any, in their order. `None` unless they differ.
+pub(crate) fn find_other_leaders<'a>(runs: &[&'a RunView]) -> Option<Vec<Vec<&'a str>>> {
+    let leaders =
+        Vec::from_iter(runs.iter().map(|run| leaders_of(run)).filter(|it| !it.is_empty()));
+    leaders.windows(2).any(|pair| pair[0] != pair[1]).then_some(leaders)
 }
 
-/// `n1`, or `n1, then n3`.
-fn describe_leaders(run: &RunView) -> Option<String> {
+fn leaders_of(run: &RunView) -> Vec<&str> {
     let spans = run.file.leadership.iter().flat_map(|leadership| &leadership.spans);
     let measured = spans.filter(|span| span.until_s >= run.file.window.warmup_s);
     let mut names: Vec<&str> = measured.filter_map(|span| span.node.as_deref()).collect();
@@ -241,11 +241,16 @@ fn describe_leaders(run: &RunView) -> Option<String> {
         names
             .extend(run.file.nodes.iter().find(|n| n.leads == Some(true)).map(|n| n.name.as_str()));
     }
-    match names.len() {
-        0 => None,
-        1..=MAX_LISTED_LEADERS => Some(names.join(", then ")),
-        count => Some(format!("{count} in turn")),
-    }
+    names
+}
+
+/// `n1 → n1, then n3`.
+pub(crate) fn describe_leaders(by_run: &[Vec<&str>]) -> String {
+    let describe = |names: &Vec<&str>| match names.len() {
+        ..=MAX_LISTED_LEADERS => names.join(", then "),
+        count => format!("{count} in turn"),
+    };
+    join_values(&Vec::from_iter(by_run.iter().map(describe)))
 }
 
 /// With more runs, only the distinct values are listed.

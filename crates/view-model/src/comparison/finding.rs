@@ -1,16 +1,18 @@
 //! What a comparison has found. A finding is data: [`super::ranking`] finds and orders them, and
-//! [`super::wording`] turns one into a sentence.
+//! [`crate::wording`] turns one into a sentence.
 
 use fwit_analysis::experiment::OverallVerdict;
 use fwit_analysis::grouping::ListReason;
 use fwit_analysis::judgement::caveat::Cause;
+use fwit_analysis::judgement::open_figures::OpenFigures;
 use fwit_analysis::judgement::series::JudgedStep;
 use fwit_analysis::judgement::standings::Advantage;
 use fwit_analysis::judgement::trade_off::{Clause, TradeOff};
-use fwit_analysis::judgement::{Conclusion, JudgedMetric, Judgement, Metric, Scope};
+use fwit_analysis::judgement::{Conclusion, JudgedMetric, Metric, Scope};
 use fwit_analysis::run::view::{Outage, RunView};
+use fwit_quantities::sides::Sides;
 
-use super::changes::SideEffect;
+use super::changes::{ChangedSide, SideEffect};
 use crate::library::trend::PlanChange;
 use crate::run::checks::CheckProblem;
 use crate::run::slowness_cause::SlownessCause;
@@ -19,7 +21,7 @@ use crate::run::stickiness::GroupFigures;
 /// `group` and `row` are indexes into the grouping, and `run` into the compared runs. Changes are
 /// against the baseline, which is the first group.
 #[derive(Clone, Debug)]
-pub enum Finding<'a> {
+pub enum ComparisonFinding<'a> {
     // Problems, which come before any verdict.
     /// With the error that has ended an experiment.
     EndedEarly(&'a str),
@@ -154,32 +156,33 @@ pub enum Finding<'a> {
     FurtherChanges(Vec<&'a JudgedMetric>),
     NoOtherStep,
     FailingOperations(Vec<&'a str>),
-    OpenFigures(Conclusion<'a>, &'a Judgement),
+    OpenFigures(OpenFigures<'a>),
+    ChangesOfSetup(Sides<ChangedSide<'a>>),
     OtherLoad(SideEffect<'a>),
     AtHighestLoad(Level<'a>),
     BaselineFailed,
     FailedRuns(usize),
     SuggestedPattern(&'a str),
+    /// The caveat with this cause moves here.
     Caveat(Cause),
 }
 
-impl Finding<'_> {
+impl ComparisonFinding<'_> {
     /// The judged figures that it names, so that tiles can show them.
     pub fn figures(&self) -> Vec<JudgedMetric> {
         let named = match self {
-            Finding::Change { conclusion, .. } | Finding::NoDifference(conclusion) => {
-                conclusion.findings().collect()
-            }
-            Finding::ChangeInSweep { change, .. } => vec![change.judged],
-            Finding::Best(Winners { gains, behind, .. }) => {
+            ComparisonFinding::Change { conclusion, .. }
+            | ComparisonFinding::NoDifference(conclusion) => conclusion.findings().collect(),
+            ComparisonFinding::ChangeInSweep { change, .. } => vec![change.judged],
+            ComparisonFinding::Best(Winners { gains, behind, .. }) => {
                 gains.iter().chain(behind.iter().map(|(_, cost)| cost)).collect()
             }
-            Finding::GroupsOfClients { trade_off, .. } => trade_off.figures().collect(),
-            Finding::OutageChange { outage, other } => {
+            ComparisonFinding::GroupsOfClients { trade_off, .. } => trade_off.figures().collect(),
+            ComparisonFinding::OutageChange { outage, other } => {
                 outage.verdict.is_change().then_some(*outage).into_iter().chain(*other).collect()
             }
-            Finding::FailedPasses(passes) => vec![passes],
-            Finding::PassTime(time) => {
+            ComparisonFinding::FailedPasses(passes) => vec![passes],
+            ComparisonFinding::PassTime(time) => {
                 time.step.into_iter().chain([time.pass]).chain(time.cost).collect()
             }
             _ => Vec::new(),
@@ -190,24 +193,23 @@ impl Finding<'_> {
     /// The changes that it states as facts. It is unconfirmed if one of them is.
     pub fn claims(&self) -> Vec<JudgedMetric> {
         match self {
-            Finding::Change { conclusion, .. } | Finding::NoDifference(conclusion) => {
-                conclusion.claims().cloned().collect()
-            }
-            Finding::Best(_) => {
+            ComparisonFinding::Change { conclusion, .. }
+            | ComparisonFinding::NoDifference(conclusion) => conclusion.claims().cloned().collect(),
+            ComparisonFinding::Best(_) => {
                 self.figures().into_iter().filter(|it| it.verdict.is_change()).collect()
             }
-            Finding::NoneBest(advantages) => {
+            ComparisonFinding::NoneBest(advantages) => {
                 advantages.iter().map(|it| (*it.cost).clone()).collect()
             }
-            Finding::AlsoInSweep(change) => vec![change.judged.clone()],
+            ComparisonFinding::AlsoInSweep(change) => vec![change.judged.clone()],
             _ => self.figures(),
         }
     }
 
     pub fn is_failed_check(&self) -> bool {
         match self {
-            Finding::Check(problem) => problem.has_failed(),
-            Finding::FailedChecks { in_latest, .. } => *in_latest,
+            ComparisonFinding::Check(problem) => problem.has_failed(),
+            ComparisonFinding::FailedChecks { in_latest, .. } => *in_latest,
             _ => false,
         }
     }

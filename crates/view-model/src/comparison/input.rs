@@ -1,7 +1,19 @@
 //! What the headline and the caveats of a comparison are made from.
 
 use fwit_analysis::judgement::comparison::Comparison;
-use fwit_analysis::run::view::{Measure, RunView};
+use fwit_analysis::run::view::{Measure, Percentile, RunView};
+
+/// What the reader's filters show.
+#[derive(Clone, Copy, Debug)]
+pub struct ShownFigures {
+    pub percentile: Percentile,
+    pub is_of_one_node: bool,
+}
+
+impl ShownFigures {
+    pub const UNFILTERED: ShownFigures =
+        ShownFigures { percentile: Percentile::P50, is_of_one_node: false };
+}
 
 /// The lists have one entry for each run of the table.
 #[derive(Clone, Copy, Debug)]

@@ -8,9 +8,9 @@ use fwit_analysis::run::single_runs_json::single_runs_json;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use serde::Serialize;
 
-use super::caveats::{caveats_of_list, list_caveats};
-use super::headline::{comparison_answer, list_headline};
-use super::input::HeadlineInput;
+use super::input::{HeadlineInput, ShownFigures};
+use crate::answer::Answer;
+use crate::findings::Results;
 
 #[derive(Serialize)]
 struct ComparisonJson<'a, R> {
@@ -38,14 +38,14 @@ pub fn comparison_json(
     let renamed = grouping.is_by_single_run.then(|| table_of(&single_runs));
     let table = renamed.as_ref().unwrap_or(groups);
     let input = HeadlineInput { table, runs, whole_runs: runs, names, measure };
-    let mut caveats =
-        if grouping.list.is_some() { caveats_of_list(grouping, runs) } else { list_caveats(input) };
-    let mut notes = caveats.lines();
+    let Answer { headline, caveats, caveats_in_headline: mut notes, .. } =
+        Answer::new(match grouping.list {
+            Some(_) => Results::List { grouping, runs, names },
+            None => Results::Comparison(input, ShownFigures::UNFILTERED),
+        });
+    notes.extend(caveats.lines());
     notes.extend(intervals.describe_problems(&[]));
-    let answer = &match grouping.list {
-        Some(_) => list_headline(grouping, runs).text,
-        None => comparison_answer(input, &mut caveats, false).headline.text,
-    };
+    let answer = &headline.text;
     let single_runs = single_runs_json(runs, intervals, control);
     fwit_plan::json::to_compact_string(&ComparisonJson { answer, single_runs, notes, groups })
 }

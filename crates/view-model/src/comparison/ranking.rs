@@ -1,10 +1,10 @@
 //! Finds what a comparison shows, and puts the most important first. Runs, repeats, sweeps, series
-//! and experiments all go through [`rank_findings`].
+//! and experiments all go through [`rank_comparison`].
 
 mod causes;
 mod curve;
 mod problems;
-pub(super) mod steps;
+pub(crate) mod steps;
 mod subject;
 mod sweep;
 mod winners;
@@ -12,22 +12,24 @@ mod winners;
 use fwit_analysis::checks::CheckKind;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::grouping::Grouping;
-use fwit_analysis::judgement::caveat::{Cause, Caveats};
+use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::failures::has_mostly_failed;
+use fwit_analysis::judgement::open_figures::OpenFigures;
 use fwit_analysis::judgement::series::{RunFigures, find_series, judge_steps, main_step};
 use fwit_analysis::judgement::standings::Standings;
 use fwit_analysis::judgement::trade_off::{TradeOffEvidence, is_throughput_apart};
 use fwit_analysis::judgement::{
-    Conclusion, JudgedMetric, Judgement, Outcome, Reason, ResponseClass, Statistic,
+    Conclusion, JudgedMetric, Judgement, Outcome, Reason, ResponseClass, Statistic, Subject,
     most_important_conclusion,
 };
 use fwit_analysis::run::view::RunView;
 use fwit_quantities::sides::Sides;
 
-use super::changes::{SideEffect, side_effects};
-use super::finding::Finding;
+use super::changes::{ChangedSide, SideEffect, side_effects};
+use super::finding::ComparisonFinding;
 use super::input::HeadlineInput;
+use crate::caveat::CaveatSet;
 use crate::library::trend::RunTrend;
 use crate::run::read_routing::StaleReads;
 
@@ -41,7 +43,7 @@ const ONLY_ROW: usize = 0;
 #[derive(Debug)]
 pub struct RankedFindings<'a> {
     /// A problem if there is one, the verdict, and then what explains or limits it.
-    pub findings: Vec<Finding<'a>>,
+    pub findings: Vec<ComparisonFinding<'a>>,
     /// The judged figures that prove the verdict.
     pub figures: Vec<JudgedMetric>,
     /// Whether they are those of a step in a series.
@@ -54,7 +56,7 @@ pub struct RankedFindings<'a> {
 }
 
 impl<'a> RankedFindings<'a> {
-    fn new(verdict: Finding<'a>, row: usize, group: usize) -> RankedFindings<'a> {
+    fn new(verdict: ComparisonFinding<'a>, row: usize, group: usize) -> RankedFindings<'a> {
         RankedFindings {
             figures: verdict.figures(),
             findings: vec![verdict],
@@ -65,17 +67,25 @@ impl<'a> RankedFindings<'a> {
         }
     }
 
-    fn with(mut self, further: impl IntoIterator<Item = Finding<'a>>) -> RankedFindings<'a> {
+    /// Whether a check comes first, which is about whole runs.
+    pub fn is_of_check(&self) -> bool {
+        matches!(self.findings.first(), Some(ComparisonFinding::Check(_)))
+    }
+
+    fn with(
+        mut self,
+        further: impl IntoIterator<Item = ComparisonFinding<'a>>,
+    ) -> RankedFindings<'a> {
         self.findings.extend(further);
         self
     }
 }
 
 /// `experiment` is the source of the table, if that is one.
-pub fn rank_findings<'a>(
+pub fn rank_comparison<'a>(
     input: HeadlineInput<'a>,
     experiment: Option<&'a ExperimentView>,
-    caveats: &Caveats,
+    caveats: &CaveatSet,
 ) -> RankedFindings<'a> {
     let own_verdict = match experiment {
         Some(view) => find_lack_of_evidence(input.table, view),
@@ -90,8 +100,9 @@ pub fn rank_findings<'a>(
         .or_else(|| find_trade_off(input))
         .unwrap_or_else(|| find_main_change(input, caveats));
 
-    let assumption =
-        caveats.line(Cause::AssumedDirection).map(|_| Finding::Caveat(Cause::AssumedDirection));
+    let assumption = caveats
+        .has(Cause::AssumedDirection)
+        .then_some(ComparisonFinding::Caveat(Cause::AssumedDirection));
     if let Some(explanation) = assumption.or_else(|| causes::find_cause_of_change(input, &ranked)) {
         ranked.findings.insert(1, explanation);
     }
@@ -103,23 +114,53 @@ pub fn rank_findings<'a>(
         // The second line has room only for what would have been the headline.
         ranked.findings.truncate(1);
         // A fault that only one side had explains more than the name of that side.
-        if matches!(problem, Finding::Outage { .. })
-            && caveats.line(Cause::UnplannedFaults).is_some()
+        if matches!(problem, ComparisonFinding::Outage { .. })
+            && caveats.has(Cause::UnplannedFaults)
         {
-            ranked.findings = vec![Finding::Caveat(Cause::UnplannedFaults)];
+            ranked.findings = vec![ComparisonFinding::Caveat(Cause::UnplannedFaults)];
         }
         ranked.findings.insert(0, problem);
+    }
+    if experiment.is_none() {
+        add_changes_of_setup(&mut ranked, input);
     }
     ranked
 }
 
+/// What was changed between the baseline and the group of the verdict.
+fn add_changes_of_setup<'a>(ranked: &mut RankedFindings<'a>, input: HeadlineInput<'a>) {
+    let names = &input.table.grouping.names;
+    if input.table.cells.len() > 1 || ranked.is_of_series || ranked.group == BASELINE {
+        return;
+    }
+    let sides = Sides::new(BASELINE, ranked.group).map(|group| ChangedSide {
+        name: &names[group],
+        runs: input.runs_of(ONLY_ROW, group).collect(),
+    });
+    // The page shows only the second finding. Groups of clients and a failed check need that place.
+    let is_second = names.len() <= 2
+        && Subject::of(input.runs) != Subject::ClientGroups
+        && !ranked.is_of_check();
+    let position = if is_second { 1 } else { ranked.findings.len() };
+    ranked.findings.insert(position, ComparisonFinding::ChangesOfSetup(sides));
+}
+
+fn find_open_figures<'a>(
+    conclusion: Conclusion<'a>,
+    judgement: &'a Judgement,
+) -> Option<ComparisonFinding<'a>> {
+    OpenFigures::find(conclusion, judgement).map(ComparisonFinding::OpenFigures)
+}
+
 /// For runs that form no groups. It names no winner.
-pub(super) fn rank_listed<'a>(grouping: &'a Grouping, runs: &[&RunView]) -> Vec<Finding<'a>> {
+pub fn rank_listed<'a>(grouping: &'a Grouping, runs: &[&RunView]) -> Vec<ComparisonFinding<'a>> {
     let list = grouping.list.as_ref();
     let failed = runs.iter().filter(|run| has_mostly_failed(run)).count();
-    let mut findings = vec![Finding::Listed(list.map(|list| list.reason))];
-    findings.extend((failed > 0).then_some(Finding::FailedRuns(failed)));
-    findings.extend(list.and_then(|list| list.pattern.as_deref()).map(Finding::SuggestedPattern));
+    let mut findings = vec![ComparisonFinding::Listed(list.map(|list| list.reason))];
+    findings.extend((failed > 0).then_some(ComparisonFinding::FailedRuns(failed)));
+    findings.extend(
+        list.and_then(|list| list.pattern.as_deref()).map(ComparisonFinding::SuggestedPattern),
+    );
     findings
 }
 
@@ -136,10 +177,10 @@ fn find_lack_of_evidence<'a>(
     let (finished, needed) = (view.pairs_used, view.min_pairs);
     let is_undecided = || matches!(&table.cells[ONLY_ROW][..], [_, only] if Conclusion::new(&[only.shown_judgement()]) == Conclusion::Undecided);
     let verdict = match failure {
-        Some(failure) => Finding::CandidateFails(failure),
-        None if is_useless => Finding::UselessNumbers,
+        Some(failure) => ComparisonFinding::CandidateFails(failure),
+        None if is_useless => ComparisonFinding::UselessNumbers,
         None if finished == 0 || finished < needed && is_undecided() => {
-            Finding::TooFewPairs { finished, needed }
+            ComparisonFinding::TooFewPairs { finished, needed }
         }
         None => return None,
     };
@@ -183,24 +224,28 @@ fn find_trade_off(input: HeadlineInput<'_>) -> Option<RankedFindings<'_>> {
     .find()?;
 
     let mut further = match &trade_off.nobody_faster_in {
-        Some(scope) => vec![Finding::NobodyIsFaster(scope.clone())],
+        Some(scope) => vec![ComparisonFinding::NobodyIsFaster(scope.clone())],
         None if trade_off.further.is_empty() => Vec::new(),
-        None => vec![Finding::FurtherClauses(trade_off.further.clone())],
+        None => vec![ComparisonFinding::FurtherClauses(trade_off.further.clone())],
     };
     if further.is_empty() {
         further = causes::find_client_groups(input);
     } else {
         further.extend(causes::find_cause_of_groups(input));
     }
-    further.push(Finding::OpenFigures(Conclusion::new(&[judgement]), judgement));
+    further.extend(find_open_figures(Conclusion::new(&[judgement]), judgement));
     Some(
-        RankedFindings::new(Finding::GroupsOfClients { group, trade_off }, ONLY_ROW, group)
-            .with(further),
+        RankedFindings::new(
+            ComparisonFinding::GroupsOfClients { group, trade_off },
+            ONLY_ROW,
+            group,
+        )
+        .with(further),
     )
 }
 
 /// The most important change against the baseline.
-fn find_main_change<'a>(input: HeadlineInput<'a>, caveats: &Caveats) -> RankedFindings<'a> {
+fn find_main_change<'a>(input: HeadlineInput<'a>, caveats: &CaveatSet) -> RankedFindings<'a> {
     let table = input.table;
     let mut groups = match input.added_routing() {
         Some(last) => vec![last],
@@ -228,27 +273,27 @@ fn find_main_change<'a>(input: HeadlineInput<'a>, caveats: &Caveats) -> RankedFi
         false => find_among_groups(table, &groups),
     };
     if findings.len() == 1 {
-        findings.extend(explain_conclusion(input, conclusion, caveats));
+        findings.extend(causes::explain_conclusion(input, conclusion, caveats));
     }
     let judgement = table.cells[row][group].shown_judgement();
     if let Some(tail) = judgement.worse_tail_besides(&figures).filter(|_| !is_sweep) {
-        findings.insert(1, Finding::FurtherChanges(vec![tail]));
+        findings.insert(1, ComparisonFinding::FurtherChanges(vec![tail]));
         figures.push(tail.clone());
     }
-    findings.extend(other_load.filter(|_| is_sweep).map(Finding::OtherLoad));
+    findings.extend(other_load.filter(|_| is_sweep).map(ComparisonFinding::OtherLoad));
     if is_pair {
         findings.extend(find_failing_operations(input, judgement, &figures).filter(|_| !is_sweep));
-        findings.push(Finding::OpenFigures(conclusion, judgement));
+        findings.extend(find_open_figures(conclusion, judgement));
     }
     RankedFindings { findings, figures, is_of_series: false, row, group, standings: Vec::new() }
 }
 
 /// Compares these groups of a table's only row with the baseline. There is at least one.
-fn find_among_groups<'a>(table: &'a Comparison, groups: &[usize]) -> Vec<Finding<'a>> {
+fn find_among_groups<'a>(table: &'a Comparison, groups: &[usize]) -> Vec<ComparisonFinding<'a>> {
     let judgements =
         Vec::from_iter(groups.iter().map(|it| table.cells[ONLY_ROW][*it].shown_judgement()));
     let conclusions = Vec::from_iter(judgements.iter().map(|it| Conclusion::new(&[it])));
-    let change = |index: usize| Finding::Change {
+    let change = |index: usize| ComparisonFinding::Change {
         group: groups[index],
         row: None,
         conclusion: conclusions[index],
@@ -258,10 +303,10 @@ fn find_among_groups<'a>(table: &'a Comparison, groups: &[usize]) -> Vec<Finding
     match conclusions[main] {
         _ if compared == 1 => vec![change(main)],
         conclusion @ (Conclusion::Equivalent | Conclusion::Undecided) => {
-            vec![Finding::NoDifference(conclusion)]
+            vec![ComparisonFinding::NoDifference(conclusion)]
         }
         Conclusion::PartlyEquivalent(_) => {
-            vec![Finding::NoDifference(Conclusion::new(&judgements))]
+            vec![ComparisonFinding::NoDifference(Conclusion::new(&judgements))]
         }
         Conclusion::NotComparable(reason, _)
             if reason != Reason::Responses(ResponseClass::Errors) =>
@@ -274,31 +319,9 @@ fn find_among_groups<'a>(table: &'a Comparison, groups: &[usize]) -> Vec<Finding
         }
         _ => {
             let worse = conclusions.iter().filter(|conclusion| conclusion.has_cost()).count();
-            let others = (worse > 1).then_some(Finding::WorseGroups { worse, compared });
+            let others = (worse > 1).then_some(ComparisonFinding::WorseGroups { worse, compared });
             [change(main)].into_iter().chain(others).collect()
         }
-    }
-}
-
-fn explain_conclusion<'a>(
-    input: HeadlineInput<'a>,
-    conclusion: Conclusion,
-    caveats: &Caveats,
-) -> Vec<Finding<'a>> {
-    let caveat = |cause: Option<Cause>| {
-        Vec::from_iter(cause.filter(|it| caveats.line(*it).is_some()).map(Finding::Caveat))
-    };
-    if let Conclusion::NotComparable(reason, _) = conclusion {
-        return caveat(Cause::explaining(reason));
-    }
-    // The medians of groups of clients explain no change of a tail.
-    if conclusion.claims().next().is_some_and(|it| it.estimate.metric.is_tail()) {
-        return Vec::new();
-    }
-    let of_groups = causes::find_client_groups(input);
-    match conclusion {
-        Conclusion::Masked(..) if of_groups.is_empty() => caveat(Some(Cause::ClientDelay)),
-        _ => of_groups,
     }
 }
 
@@ -319,14 +342,14 @@ fn find_failing_operations<'a>(
     input: HeadlineInput,
     judgement: &'a Judgement,
     named: &[JudgedMetric],
-) -> Option<Finding<'a>> {
+) -> Option<ComparisonFinding<'a>> {
     let operation_count = input.runs.iter().map(|run| run.by_op.len()).min().unwrap_or_default();
     let rises = Vec::from_iter(judgement.responses.iter().filter(|it| is_rise_in_operation(it)));
     if rises.len() >= operation_count || rises.iter().all(|rise| named.contains(rise)) {
         return None;
     }
     let operations = rises.iter().filter_map(|rise| rise.estimate.metric.operation());
-    Some(Finding::FailingOperations(operations.collect()))
+    Some(ComparisonFinding::FailingOperations(operations.collect()))
 }
 
 fn is_rise_in_operation(judged: &JudgedMetric) -> bool {

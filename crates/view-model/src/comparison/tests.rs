@@ -1,7 +1,7 @@
 //! Tests of the grouping, and of how often headlines are right.
 
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
-use fwit_analysis::judgement::caveat::{Cause, Caveats};
+use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::sample::sample_run_with_lost_node;
 use fwit_analysis::run::summary::build_run_view;
@@ -13,9 +13,11 @@ use fwit_run_file::parts::JoinedParts;
 use fwit_run_file::warning::{WarningKind, WarningLevel};
 use fwit_stats::random::RandomStream;
 
-use super::caveats::list_caveats;
-use super::headline::comparison_answer;
 use super::input::HeadlineInput;
+use super::input::ShownFigures;
+use crate::answer::Answer;
+use crate::caveat_lines::Caveats;
+use crate::findings::Results;
 use crate::headline::Headline;
 
 fn run(clients: u32, [p50_ms, p99_ms, rate]: [f64; 3]) -> RunView {
@@ -220,8 +222,8 @@ fn answer(grouping: &Grouping, runs: &[&RunView]) -> (Headline, Caveats) {
     let names = &grouping.run_names(runs);
     let table = &Comparison::new(grouping, runs, measure, Percentile::P50, None);
     let input = HeadlineInput { table, runs, whole_runs: runs, names, measure };
-    let mut caveats = list_caveats(input);
-    (comparison_answer(input, &mut caveats, false).headline, caveats)
+    let answer = Answer::new(Results::Comparison(input, ShownFigures::UNFILTERED));
+    (answer.headline, answer.caveats)
 }
 
 fn headline(grouping: &Grouping, runs: &[RunView]) -> String {

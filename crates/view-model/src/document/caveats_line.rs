@@ -1,6 +1,8 @@
 //! Names the caveats where there is no room for their sentences.
 
-use fwit_analysis::judgement::caveat::{Cause, Caveats};
+use fwit_analysis::judgement::caveat::Cause;
+
+use crate::caveat_lines::Caveats;
 
 /// The titles on one line. `None` without caveats.
 pub fn caveats_line(caveats: &Caveats) -> Option<String> {

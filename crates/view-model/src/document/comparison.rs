@@ -22,7 +22,6 @@ use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::operation_aliases::unmatched_operations;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
-use fwit_quantities::sides::Sides;
 use fwit_quantities::units::Micros;
 use fwit_run_file::import_source::UNCOUNTED_FAILURES;
 
@@ -38,26 +37,24 @@ use super::run::tabs::context_facts;
 use super::table::table_row;
 use super::text_layout::VERSUS;
 use super::{
-    Block, BoardColumn, BuiltTabs, Cause, Caveats, ChartSync, Document, DocumentTable, Headline,
-    Legend, MetricTile, SectionLayout, charts_block, hint_block, text_column, trend,
+    Block, BoardColumn, BuiltTabs, Cause, ChartSync, Document, DocumentTable, Legend, MetricTile,
+    SectionLayout, charts_block, hint_block, text_column, trend,
 };
+use crate::answer::Answer;
 use crate::charts::client_groups::{DottedRuns, client_groups_chart};
 use crate::charts::groups::ChartedGroups;
 use crate::charts::over_time::TimeCharts;
-use crate::comparison::caveats::{caveats_of_list, list_caveats};
-use crate::comparison::changes::{ChangedSide, describe_changes, describe_other_leaders};
 use crate::comparison::compared_runs::{MAX_COMPARED_RUNS, MAX_NAMED_GROUPS, RunStyle};
 use crate::comparison::figures::{Figures, error_metric};
-use crate::comparison::headline::{ComparisonAnswer, comparison_answer, list_headline};
-use crate::comparison::input::HeadlineInput;
+use crate::comparison::input::{HeadlineInput, ShownFigures};
+use crate::findings::{Focus, Results};
 use crate::library::trend::RunTrend;
 use crate::number_format::format_count_with_noun;
 use crate::page::filter_options::MAIN_PERCENTILES;
-use crate::page::view_state::{ResultTab, ResultViewState, percentile_label};
+use crate::page::view_state::{ResultTab, ResultViewState};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{Fact, FactKind};
 use crate::run::read_routing::has_only_fresh_routed_reads;
-use crate::run::stickiness::{BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE};
 use crate::run::{checks, import_source, messages};
 
 /// The index of the baseline among the groups.
@@ -134,7 +131,7 @@ impl Shape {
 struct Compared<'a> {
     input: ComparisonInput<'a>,
     figures: Figures<'a>,
-    answer: ComparisonAnswer,
+    focus: Focus,
     subject: Subject,
     shape: Shape,
     /// Whether a third run tries a routing of reads.
@@ -167,7 +164,7 @@ impl Compared<'_> {
 
     /// The figures that the headline names.
     fn named_metrics(&self) -> impl Iterator<Item = &Metric> {
-        self.answer.findings.iter().map(|finding| &finding.estimate.metric)
+        self.focus.figures.iter().map(|finding| &finding.estimate.metric)
     }
 }
 
@@ -212,31 +209,37 @@ fn build_document(mut input: ComparisonInput) -> Document {
         names: &names,
         measure,
     };
-    let mut caveats = list_caveats(headline_input);
-    add_caveats_of_view(&mut caveats, input, &table);
+    let is_of_one_node = input.selection.nodes.len() == 1;
+    let shown = ShownFigures { percentile: input.percentile, is_of_one_node };
     let is_for_page = matches!(input.tabs, BuiltTabs::Only(_));
-    let answer = comparison_answer(headline_input, &mut caveats, is_for_page);
+    let Answer { mut headline, mut caveats, of_selection, focus, .. } =
+        Answer::build(Results::Comparison(headline_input, shown), is_for_page);
+    if !input.are_capacity_searches() && of_selection.is_some() {
+        name_filter(&mut headline.text, input.selection, input.whole_runs);
+    }
+    // The facts say so.
+    caveats.remove(Cause::Simulated);
 
     let shape = Shape::from_table(&table);
     let subject = Subject::of(input.runs);
     let figures = figures_of(input, &table, shape);
     let compared = Compared {
         input,
-        board_metrics: subject::board_metrics(&subject, input.runs, &figures, &answer.findings)
+        board_metrics: subject::board_metrics(&subject, input.runs, &figures, &focus.figures)
             .unwrap_or_else(|| {
-                with_named_operation(board_metrics(input, &table, shape), &answer.findings)
+                with_named_operation(board_metrics(input, &table, shape), &focus.figures)
             }),
         figures,
         subject,
-        answer,
+        focus,
         shape,
         has_added_routing: headline_input.added_routing().is_some(),
         labels: EndpointLabels::new(input.whole_runs),
     };
     let series = series_of(&compared);
-    let mut document = first_screen(&compared, series.as_ref(), caveats);
+    let mut document = Document { headline, caveats, ..first_screen(&compared, series.as_ref()) };
     if !input.are_capacity_searches() {
-        let is_in_headline = !compared.answer.is_of_check;
+        let is_in_headline = of_selection.is_some();
         document = document.with_selection(input.selection, input.whole_runs, is_in_headline);
     }
     document.with_tabs(tabs::list_tabs(&compared), input.tabs, &|tab| {
@@ -271,8 +274,8 @@ fn figures_of<'a>(
 }
 
 /// The runs as a trend, if the headline is about a step and a trend has the selected figures.
-fn series_of(Compared { input, answer, .. }: &Compared) -> Option<RunTrend> {
-    let has_series = answer.is_of_step
+fn series_of(Compared { input, focus, .. }: &Compared) -> Option<RunTrend> {
+    let has_series = focus.is_of_step
         && input.measure == Measure::Cluster
         && MAIN_PERCENTILES.contains(&input.percentile);
     has_series.then(|| RunTrend::from_compared_runs(input.runs, &input.names()))
@@ -280,11 +283,10 @@ fn series_of(Compared { input, answer, .. }: &Compared) -> Option<RunTrend> {
 
 fn list_document(input: ComparisonInput, grouping: &Grouping) -> Document {
     let title = format_count_with_noun(input.runs.len() as u64, "run");
-    let document = Document {
-        headline: list_headline(grouping, input.whole_runs),
-        caveats: caveats_of_list(grouping, input.whole_runs),
-        ..Document::new(&title, facts_of(input, None), "")
-    };
+    let (runs, names) = (input.whole_runs, &grouping.run_names(input.whole_runs));
+    let Answer { headline, caveats, .. } = Answer::new(Results::List { grouping, runs, names });
+    let document =
+        Document { headline, caveats, ..Document::new(&title, facts_of(input, None), "") };
     let summary = |_| {
         let table = brief::list_table(grouping, input.runs, input.measure).into_block();
         vec![new_section(SectionLayout::Main, "summary", "Summary", vec![table])]
@@ -324,63 +326,15 @@ impl<'a> StyledRuns<'a> {
     }
 }
 
-/// The caveats of a comparison that follow from the reader's filters or from the layout.
-fn add_caveats_of_view(caveats: &mut Caveats, input: ComparisonInput, table: &Comparison) {
-    let has_percentile =
-        |run: &&RunView| run.total.latency(input.measure).has_percentile(input.percentile);
-    if input.percentile != Percentile::P50 && !input.whole_runs.iter().any(has_percentile) {
-        caveats.add(
-            Cause::MissingValues,
-            format!("These runs have no {}.", percentile_label(input.percentile)),
-        );
-    }
-    if let count @ 1.. = table.cells.iter().flatten().map(|cell| cell.failed_runs).sum::<usize>() {
-        let runs = format_count_with_noun(count as u64, "run");
-        caveats.add(
-            Cause::MissingValues,
-            format!("Most requests failed in {runs}, of which only the errors count."),
-        );
-    }
-    let cells = || table.cells.iter().flatten();
-    let has_lost_groups = match &table.by_clients {
-        Some(groups) => {
-            table.grouping.names.len() > 1
-                && groups
-                    .cells
-                    .iter()
-                    .flatten()
-                    .flat_map(|cell| &cell.judgement.metrics)
-                    .all(|judged| judged.estimate.metric.clients.is_none())
-        }
-        None => {
-            input.whole_runs.iter().any(|run| run.client_groups.has_groups())
-                && cells().all(|cell| !cell.clients.is_known())
-        }
-    };
-    if has_lost_groups && input.selection.nodes.len() != 1 {
-        caveats.add(Cause::BlendedGroups, BLENDED_GROUPS_NOTE.to_owned());
-    }
-    if cells().any(|cell| cell.clients.ignores_seconds())
-        && cells().any(|cell| cell.clients.splits_medians())
-    {
-        caveats.add(Cause::BlendedGroups, GROUPS_OF_WHOLE_RUN_NOTE.to_owned());
-    }
-    // The facts say so.
-    caveats.remove(Cause::Simulated);
-    caveats.add(Cause::OtherLeaders, describe_other_leaders(input.whole_runs));
-}
-
 const UNPAIRED_OPERATIONS_HINT: &str = "Operations are compared by name. Pair those with different \
                                         names with `fwit compare --pair`.";
 
-/// The document without its tabs.
-fn first_screen(compared: &Compared, series: Option<&RunTrend>, caveats: Caveats) -> Document {
+/// The document without its answer and its tabs.
+fn first_screen(compared: &Compared, series: Option<&RunTrend>) -> Document {
     let input = compared.input;
     let table = compared.figures.table;
     let mut cells = table.cells.iter().flatten();
     let mut document = Document {
-        headline: displayed_headline(compared),
-        caveats,
         is_limited_by_browser: cells.any(|cell| cell.judgement.work.browser_limit.is_some()),
         ..Document::new(&title_of(table.grouping), facts_of(input, input.groups()), "")
     };
@@ -402,32 +356,6 @@ fn first_screen(compared: &Compared, series: Option<&RunTrend>, caveats: Caveats
         document.brief = brief_blocks(compared);
     }
     document
-}
-
-/// The answer with the reader's filter, the labels of endpoints, and what was changed.
-fn displayed_headline(compared: &Compared) -> Headline {
-    let Compared { input, answer, labels, .. } = compared;
-    let mut headline = answer.headline.clone().map(|sentence| labels.apply_to(sentence));
-    if !input.are_capacity_searches() && !answer.is_of_check {
-        name_filter(&mut headline.text, input.selection, input.whole_runs);
-    }
-
-    if compared.shape != Shape::Sweep && !answer.is_of_step && answer.group != BASELINE {
-        let grouping = compared.grouping();
-        let runs_by_group = &grouping.rows[ONLY_ROW].runs;
-        let sides = Sides::new(BASELINE, answer.group).map(|group| ChangedSide {
-            name: &grouping.names[group],
-            runs: runs_by_group[group].iter().map(|run| input.whole_runs[*run]).collect(),
-        });
-        // The page shows only the first of them. Groups of clients and a failed check need it.
-        let is_first = compared.shape == Shape::Pair
-            && compared.subject != Subject::ClientGroups
-            && !answer.is_of_check;
-        let position = if is_first { 0 } else { headline.further.len() };
-        let changes = describe_changes(&sides, grouping.names.len() > 2);
-        headline.further.splice(position..position, changes);
-    }
-    headline
 }
 
 fn legend_of(table: &Comparison) -> Legend {
@@ -624,10 +552,9 @@ fn chart_pages<'a>(figures: &'a Figures) -> Vec<ChartedGroups<'a>> {
 }
 
 /// The page with the cell that the headline is about.
-fn focused_groups<'a>(Compared { figures, answer, .. }: &'a Compared) -> ChartedGroups<'a> {
-    let has_focus = |page: &ChartedGroups| {
-        page.rows.contains(&answer.row) && page.groups.contains(&answer.group)
-    };
+fn focused_groups<'a>(Compared { figures, focus, .. }: &'a Compared) -> ChartedGroups<'a> {
+    let has_focus =
+        |page: &ChartedGroups| page.rows.contains(&focus.row) && page.groups.contains(&focus.group);
     chart_pages(figures).into_iter().find(has_focus).unwrap_or(ChartedGroups {
         figures,
         rows: vec![0],

@@ -4,9 +4,8 @@ mod board;
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::experiment::judged::{JudgedVariant, ReportedMetric};
+use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::experiment::view::ReportedVerdict;
-use fwit_analysis::experiment::view::{ExperimentView, VariantView};
-use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::{Metric, Scope, Statistic, Subject};
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{Percentile, RunEndReason};
@@ -29,6 +28,7 @@ use super::{
     Section, TableCell, TextStyle, hint_block, latency_groups, number_column, text_block,
     text_column,
 };
+use crate::answer::Answer;
 use crate::comparison::change::{ChangeDescription, format_value, label_of_metric};
 use crate::comparison::figures::Figures;
 use crate::experiment::{
@@ -39,7 +39,7 @@ use crate::number_format::{format_elapsed, format_percent};
 use crate::page::view_state::ResultTab;
 use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
 use crate::run::messages;
-use crate::run::read_routing::{StaleReads, describe_stale_reads, has_only_fresh_routed_reads};
+use crate::run::read_routing::has_only_fresh_routed_reads;
 use crate::statistical_methods;
 use crate::tone::ColorTone;
 
@@ -100,15 +100,13 @@ fn build_document(
         runs().any(|run| !run.clients.is_empty()).then_some(ResultTab::Nodes),
         Some(ResultTab::Details),
     ];
-    let mut caveats = view.caveats.clone();
-    caveats.add(Cause::StaleReads, describe_stale_variants(view));
-    let answer = answer_of(view, figures.table, &mut caveats);
-    let shown = board::shown_variant(view, &answer);
+    let Answer { headline, caveats, focus, .. } = answer_of(view, figures.table);
+    let shown = board::shown_variant(view, &focus);
     let document = Document {
         keys: variant_styles(view),
         caveats,
-        board: board::experiment_board(view, figures, &answer, percentile),
-        headline: answer.headline,
+        board: board::experiment_board(view, figures, &focus, percentile),
+        headline,
         is_limited_by_browser: view.is_limited_by_browser(),
         legend: Legend::Margins,
         ..Document::new(&view.name, facts_of(view), &view.started_at)
@@ -124,13 +122,6 @@ fn build_document(
             summary_blocks(view, &compared, shown),
         )],
     })
-}
-
-fn describe_stale_variants(view: &ExperimentView) -> Option<String> {
-    let count = |variant: &VariantView| {
-        Some((variant.name.clone(), StaleReads::count_routed(&variant.run)?))
-    };
-    describe_stale_reads(view.variants.iter().filter_map(count).collect())
 }
 
 fn facts_of(view: &ExperimentView) -> Vec<String> {

@@ -1,10 +1,10 @@
 //! The filters that a run's document is built with.
 
-use fwit_analysis::judgement::sentence::add_remark;
 use fwit_analysis::run::select::{RunSelection, SelectionView};
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
 use super::{BuiltTabs, Document};
+use crate::headline::add_remark;
 use crate::run::endpoints::EndpointLabels;
 use crate::run::selection::selection_label;
 use crate::run::time_origin::time_origin_s;

@@ -4,7 +4,7 @@
 //! output has no `style` attributes, because the hosted page's Content Security Policy forbids
 //! them.
 
-use fwit_analysis::judgement::caveat::{Cause, Caveats};
+use fwit_analysis::judgement::caveat::Cause;
 use fwit_chart::color::ColorName;
 use fwit_chart::legend_symbol::render_symbol_svg;
 use fwit_chart::scene::MarkerShape;
@@ -18,6 +18,7 @@ use super::{
     Block, ChartPanel, CheckStatus, ColumnHeader, Document, DocumentTable, IntervalPlot,
     MetricTile, RowKind, StatusNote, TableCell, TextStyle,
 };
+use crate::caveat_lines::Caveats;
 use crate::comparison::compared_runs::{MAX_NAMED_GROUPS, RunStyle};
 use crate::headline::Headline;
 use crate::number_format::format_percent;

@@ -8,9 +8,7 @@ pub(super) mod tiles;
 
 use std::collections::BTreeMap;
 
-use fwit_analysis::checks::describe_unchecked_cleanup;
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
-use fwit_analysis::judgement::single_run::large_client_delay;
 use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{
@@ -19,10 +17,7 @@ use fwit_analysis::run::view::{
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::color::ColorName;
 use fwit_quantities::units::capitalize;
-use fwit_run_file::added_requests::RequestPurpose;
-use fwit_run_file::text_format::join_sentences;
 
-use self::faults::{find_lasting_change, shown_fault};
 use self::tabs::{
     detail_sections, distribution_sections, facts_beside_name, has_distribution, node_sections,
     operations_table,
@@ -36,35 +31,28 @@ use super::flow_table::flow_blocks;
 use super::plan_block::plan_json_block;
 use super::table::table_row;
 use super::{
-    Block, BoardColumn, Cause, Caveats, ChartSync, Document, DocumentTable, FaultChoice, Headline,
-    MetricTile, RowKind, RunFilters, Section, StatusNote, TableCell, hint_block, number_column,
-    part_blocks, text_block, text_column,
+    Block, BoardColumn, ChartSync, Document, DocumentTable, FaultChoice, MetricTile, RowKind,
+    RunFilters, Section, StatusNote, TableCell, hint_block, number_column, part_blocks, text_block,
+    text_column,
 };
+use crate::answer::Answer;
 use crate::charts::ChartWithNote;
 use crate::charts::capacity::latency_by_rate_chart;
 use crate::charts::over_time::TimeCharts;
 use crate::charts::timeline_marks::TimelineMarks;
 use crate::comparison::compared_runs::RunStyle;
+use crate::findings::{FilteredRun, Results};
 use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
-use crate::page::share_link_messages::omitted_data_message;
 use crate::page::view_state::ResultTab;
-use crate::run::added_requests::describe_added_requests;
-use crate::run::browser::describe_browser_limit;
 use crate::run::capacity::{format_failed_rate, format_sustained_rate, step_near_capacity};
 use crate::run::checks;
-use crate::run::endpoints::EndpointLabels;
 use crate::run::errors::{error_groups_in_selection, quote_error};
-use crate::run::facts::{late_responses_note, relevant_health_facts};
-use crate::run::finding::RunFinding;
+use crate::run::facts::relevant_health_facts;
 use crate::run::flows::FIRST_ERROR_STATUS;
 use crate::run::import_source::{self, unavailable_views};
+use crate::run::lasting_change::shown_fault;
 use crate::run::nodes::shorten_name;
-use crate::run::ranking::{
-    ClientDelay, find_failed_check, problems_beside_verdict, rank_run_findings,
-};
-use crate::run::stickiness::{BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE, stickiness_note};
-use crate::run::wording::describe_finding;
-use crate::run::{messages, subscribers, verification};
+use crate::run::verification;
 use crate::tone::ColorTone;
 
 /// A run as the filters show it.
@@ -123,33 +111,26 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
 /// The document without its tabs.
 pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     let shown = ShownRun::new(run, filters);
-    let mut lines = answer_lines(&shown, large_client_delay(shown.selected)).into_iter();
-    let labels = EndpointLabels::new(&[run]);
-    let [first, second] = [(); 2].map(|()| lines.next().unwrap_or_default());
-    let findings = Vec::from_iter(first.findings.iter().chain(&second.findings));
-    let mut caveats = caveats_beside_findings(run, &findings);
-    let other_problems = lines.filter(|line| matches!(line.findings[..], [RunFinding::Problem(_)]));
-    caveats.add(Cause::OtherProblems, join_sentences(other_problems.flat_map(|it| it.sentences)));
-    let is_failure = first.findings.first().is_some_and(RunFinding::is_failed_check);
-    let headline =
-        Headline { text: first.sentences.join(" "), further: second.sentences, is_failure };
-    let has_groups = shown.selected.client_groups.is_known() && shown.measure == Measure::Cluster;
-    if run.client_groups.has_groups() && !has_groups && shown.selection.nodes.len() != 1 {
-        caveats.add(Cause::BlendedGroups, BLENDED_GROUPS_NOTE.to_owned());
-    }
-    let clients = &shown.selected.client_groups;
-    if clients.ignores_seconds() && clients.splits_medians() {
-        caveats.add(Cause::BlendedGroups, GROUPS_OF_WHOLE_RUN_NOTE.to_owned());
+    let Answer { mut headline, caveats, of_selection, .. } =
+        Answer::new(Results::Run(FilteredRun {
+            selected: (!shown.selection.is_whole_run()).then_some(shown.selected),
+            is_of_one_node: shown.selection.nodes.len() == 1,
+            measure: shown.measure,
+            percentile: shown.percentile,
+            ..FilteredRun::whole(run)
+        }));
+    if let Some(sentence) = of_selection.and_then(|index| headline.sentence_mut(index)) {
+        name_filter(sentence, &shown.selection, &[run]);
     }
     Document {
         keys: vec![shown.style.clone()],
-        headline: headline.map(|sentence| labels.apply_to(sentence)),
+        headline,
         caveats,
         board: board::run_board(&shown),
         faults: FaultChoice { names: faults::list_choices(&shown), shown: shown.fault },
         ..Document::new(&run.file.name, facts_beside_name(run), &run.file.started_at)
     }
-    .with_selection(&shown.selection, &[run], first.names_filter)
+    .with_selection(&shown.selection, &[run], of_selection == Some(0))
 }
 
 /// For Markdown and the terminal: the main table without its folded rows, the thresholds, and the
@@ -302,133 +283,6 @@ fn steps_table(search: &CapacityResult) -> DocumentTable {
         number_column("result"),
     ];
     DocumentTable::new("Steps of the search", headers, rows)
-}
-
-/// The first sentence of the document, for a list of runs. It leaves out the load generator's delay.
-pub fn run_headline(run: &RunView) -> String {
-    let lines = answer_lines(&ShownRun::new(run, RunFilters::default()), None);
-    lines.into_iter().next().map(|line| line.sentences.join(" ")).unwrap_or_default()
-}
-
-#[derive(Default)]
-struct AnswerLine<'a> {
-    findings: Vec<RunFinding<'a>>,
-    sentences: Vec<String>,
-    names_filter: bool,
-}
-
-impl<'a> AnswerLine<'a> {
-    fn new(run: &RunView, findings: impl IntoIterator<Item = RunFinding<'a>>) -> AnswerLine<'a> {
-        let findings = Vec::from_iter(findings);
-        let sentences = findings.iter().filter_map(|it| describe_finding(run, it)).collect();
-        AnswerLine { findings, sentences, names_filter: false }
-    }
-}
-
-/// What there is to say, the most important first: a failed check, the verdict, problems, and the
-/// verdict's cause.
-fn answer_lines<'a>(shown: &ShownRun<'a>, delay: ClientDelay) -> Vec<AnswerLine<'a>> {
-    let ShownRun { whole, selected, .. } = *shown;
-    let mut lines = Vec::new();
-    if let Some((failure, evidence)) = find_failed_check(whole) {
-        lines.extend([AnswerLine::new(whole, [failure]), AnswerLine::new(whole, evidence)]);
-    }
-    // A search has its result only as a whole.
-    if whole.file.capacity.is_some() && !shown.selection.is_whole_run() {
-        lines.push(AnswerLine::new(whole, rank_run_findings(whole, None).verdict));
-    }
-    let ranked = rank_run_findings(selected, delay);
-    let verdict = match ranked.verdict {
-        _ if shown.measure != Measure::Cluster && ranked.states_only_medians => {
-            Some(RunFinding::MedianOf(shown.measure))
-        }
-        // The problems of a whole run say more.
-        None if shown.selection.is_whole_run() => None,
-        None if selected.total.issued == 0 => Some(RunFinding::NothingSent),
-        None => Some(RunFinding::NothingSucceeded),
-        verdict => verdict,
-    };
-    let mut verdict = AnswerLine { names_filter: true, ..AnswerLine::new(selected, verdict) };
-    if let Some(sentence) = verdict.sentences.first_mut() {
-        name_filter(sentence, &shown.selection, &[whole]);
-    }
-    lines.push(verdict);
-    let problems = problems_beside_verdict(whole).map(RunFinding::Problem);
-    lines.extend(problems.map(|problem| AnswerLine::new(whole, [problem])));
-
-    let lasting = find_lasting_change(shown).map(RunFinding::LastingChange);
-    lines.push(AnswerLine::new(selected, ranked.causes.into_iter().chain(lasting)));
-    lines.retain(|line| !line.sentences.is_empty());
-    lines
-}
-
-/// The caveats of a finished run. They name the silent nodes that the `shown` findings leave out.
-pub(super) fn caveats_beside_findings(run: &RunView, shown: &[&RunFinding]) -> Caveats {
-    let nodes = &run.silent_nodes;
-    let unresponsive = nodes
-        .describe_unresponsive()
-        .filter(|_| !shown.iter().any(|it| matches!(it, RunFinding::UnresponsiveNodes)));
-    let lost = nodes
-        .describe_lost()
-        .filter(|_| !shown.iter().any(|it| matches!(it, RunFinding::LostNodes)));
-    let mut caveats = list_caveats(run);
-    caveats.add(Cause::SilentNodes, join_sentences(unresponsive.into_iter().chain(lost)));
-    caveats
-}
-
-/// Lists the caveats that qualify a run's figures.
-pub(super) fn list_caveats(run: &RunView) -> Caveats {
-    let mut caveats = Caveats::from_warnings(&run.file.health.warnings);
-    caveats.add(Cause::Browser, describe_browser_limit(&[run]));
-    caveats.add(Cause::Timing, messages::describe_timing_problem(run));
-    let import_warnings = run.file.source.iter().flat_map(|source| &source.warnings);
-    caveats
-        .add(Cause::IncompleteFiles, join_sentences(import_warnings.chain(&run.warnings).cloned()));
-    caveats.add(Cause::UndecidedChecks, describe_undecided_checks(run));
-    caveats.add(Cause::StaleReads, describe_allowed_stale_reads(run));
-    caveats.add(Cause::Events, describe_delivery_problem(run));
-    caveats.add(Cause::Stickiness, stickiness_note(run));
-    caveats.add(Cause::LateResponses, late_responses_note(run));
-    let with_remains = run.file.cleanup.as_ref().filter(|cleanup| cleanup.has_remains());
-    let remains = with_remains.and_then(|it| describe_unchecked_cleanup(it, &run.file.plan));
-    caveats.add(Cause::RemainingData, remains);
-    // A cleanup that has worked is no caveat.
-    let added = &run.file.traffic.added;
-    if added.iter().any(|it| it.purpose != RequestPurpose::Cleanup) {
-        caveats.add(Cause::AddedRequests, describe_added_requests(added));
-    }
-    if !run.file.left_out.is_empty() {
-        caveats.add(Cause::Link, omitted_data_message(&run.file.left_out));
-    }
-    caveats
-}
-
-fn describe_undecided_checks(run: &RunView) -> Option<String> {
-    let unchecked = checks::describe_unchecked(run.file.checks.iter());
-    join_sentences(unchecked.into_iter().chain(describe_skipped_checks(run)))
-}
-
-fn describe_skipped_checks(run: &RunView) -> Option<String> {
-    let skipped = &run.file.capacity.as_ref()?.skipped_checks;
-    let names = Vec::from_iter(skipped.iter().map(|name| format!("“{name}”")));
-    (!names.is_empty())
-        .then(|| format!("A capacity search skips these checks: {}.", names.join(", ")))
-}
-
-fn describe_allowed_stale_reads(run: &RunView) -> Option<String> {
-    let results = run.file.verification.as_ref()?;
-    let allowed = results.stale_read_count().saturating_sub(results.forbidden_stale_read_count());
-    let reads = format_count_with_noun(allowed, "read");
-    (allowed > 0).then(|| format!("{reads} returned a stale value where the protocol allows that."))
-}
-
-fn describe_delivery_problem(run: &RunView) -> Option<String> {
-    // With `verify`, the list of checks has the events.
-    if run.file.checks.iter().any(|check| check.kind == CheckKind::EventsDelivered) {
-        return None;
-    }
-    let delivery = subscribers::event_delivery_summary(run)?;
-    delivery.has_problem.then_some(delivery.line)
 }
 
 /// Limits the list because GitHub rejects comments of more than 65,536 characters.
@@ -721,7 +575,7 @@ mod tests {
         run.file
             .health
             .add_hint(WarningKind::RequestsWithheld, "3 deletes were withheld.".to_owned());
-        assert!(format!("{:?}", list_caveats(&run)).contains("3 deletes were withheld."));
+        assert!(Answer::of_run(&run).caveats.lines().concat().contains("3 deletes were withheld."));
     }
 
     #[test]

@@ -11,6 +11,7 @@ use fwit_analysis::run::view::{
     percentile_visibility,
 };
 use fwit_quantities::statistic::Statistic;
+use fwit_run_file::text_format::join_sentences;
 use fwit_run_file::warning::WarningKind;
 
 use super::block::note_block;
@@ -19,19 +20,21 @@ use super::errors::{describe_status_counts, error_messages_table};
 use super::flow_table::flow_blocks;
 use super::rough_legend::add_rough_value_legend;
 use super::run::board::node_status_blocks;
-use super::run::caveats_beside_findings;
 use super::stats_table::{column_header, latency_table_with_columns};
 use super::{Block, ColumnHeader, Document, TextStyle, hint_block, text_block};
 use super::{Cause, Caveats};
+use crate::findings::Finding;
+use crate::findings::run::find_caveats_beside;
 use crate::run::added_requests::describe_added_requests;
 use crate::run::checks::{self, SeriousFailure};
 use crate::run::errors::{UnlimitedFailures, advice_for_run};
 use crate::run::facts::run_setup_facts;
+use crate::run::finding::RunFinding;
 use crate::run::ranking::{RankedRun, problems_beside_verdict, rank_run_findings};
 use crate::run::verification::RemainingData;
-use crate::run::wording::describe_run_findings;
 use crate::run::{messages, subscribers};
 use crate::tone::ColorTone;
+use crate::wording::{Names, describe_caveats, describe_finding};
 
 /// The parts of a summary, in order. A histogram may go between the first two.
 #[derive(Debug)]
@@ -46,11 +49,11 @@ pub struct RunSummary {
 pub fn run_summary(run: &RunView) -> RunSummary {
     let facts = run_setup_facts(run).into_iter().map(|fact| fact.text).collect();
     let ranked = rank_run_findings(run, large_client_delay(run));
-    let findings = Vec::from_iter(ranked.verdict.iter().chain(&ranked.causes));
-    let caveats = caveats_beside_findings(run, &findings);
+    let caveats = find_caveats_beside(run, ranked.verdict.iter().chain(&ranked.causes));
+    let caveats = describe_caveats(caveats, Names::default());
     RunSummary {
         head: Document {
-            notes: finding_blocks(run, &ranked, &caveats),
+            notes: finding_blocks(run, ranked, &caveats),
             ..Document::new(&run.file.name, facts, &run.file.started_at)
         },
         figures: figure_blocks(run),
@@ -59,15 +62,19 @@ pub fn run_summary(run: &RunView) -> RunSummary {
     }
 }
 
-fn finding_blocks(run: &RunView, ranked: &RankedRun, caveats: &Caveats) -> Vec<Block> {
+fn finding_blocks<'a>(run: &'a RunView, ranked: RankedRun<'a>, caveats: &Caveats) -> Vec<Block> {
+    let line_of = |findings: Vec<RunFinding<'a>>| {
+        let findings = findings.into_iter().map(|finding| Finding::OfRun(run, finding));
+        join_sentences(findings.filter_map(|it| describe_finding(&it, Names::default())))
+    };
     let mut blocks = Vec::new();
     if let Some(limit) = caveats.line(Cause::Browser).cloned() {
         blocks.push(note_block(ColorTone::Warn, limit, Vec::new()));
     }
     if !ranked.states_only_medians {
-        blocks.extend(describe_run_findings(run, &ranked.verdict).map(text_block));
+        blocks.extend(line_of(Vec::from_iter(ranked.verdict)).map(text_block));
     }
-    blocks.extend(describe_run_findings(run, &ranked.causes).map(text_block));
+    blocks.extend(line_of(ranked.causes).map(text_block));
     blocks.extend(rolling_table(run));
     blocks.extend(super::run::stages::stage_blocks(run));
     blocks

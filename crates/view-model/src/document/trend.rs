@@ -9,13 +9,14 @@ use super::SectionLayout::{Main, Titled};
 use super::block::new_section;
 use super::table::table_row;
 use super::{
-    Block, BoardColumn, BuiltTabs, Cause, Caveats, ChartSync, Document, DocumentTable, MetricTile,
-    RowKind, TableCell, number_column, text_column,
+    Block, BoardColumn, BuiltTabs, ChartSync, Document, DocumentTable, MetricTile, RowKind,
+    TableCell, number_column, text_column,
 };
+use crate::answer::Answer;
 use crate::charts::ChartWithNote;
 use crate::comparison::change::format_number;
 use crate::comparison::figures::error_metric;
-use crate::comparison::headline::{step_headline, trend_headline};
+use crate::findings::Results;
 use crate::library::trend::{LeftOut, RunTrend, TrendRun};
 use crate::number_format::{format_count_with_noun, format_ms};
 use crate::page::route::Route;
@@ -37,9 +38,10 @@ pub fn trend_document(trend: &RunTrend, percentile: Percentile, built: BuiltTabs
     let tabs = [ResultTab::Summary]
         .into_iter()
         .chain((!trend.steps.is_empty()).then_some(ResultTab::Details));
+    let Answer { headline, caveats, .. } = Answer::new(Results::Trend(trend));
     let document = Document {
-        headline: trend_headline(trend),
-        caveats: list_caveats(trend),
+        headline,
+        caveats,
         board: trend_board(trend, percentile),
         ..Document::new("Trend", facts, "")
     };
@@ -56,28 +58,6 @@ pub fn trend_document(trend: &RunTrend, percentile: Percentile, built: BuiltTabs
             ),
         }]
     })
-}
-
-fn list_caveats(trend: &RunTrend) -> Caveats {
-    let mut caveats = Caveats::default();
-    if let plans @ 2.. = trend.distinct_plan_count() {
-        let line = format!(
-            "There are {plans} plans. A line ends where the plan changes, which may explain a difference."
-        );
-        caveats.add(Cause::OtherLoad, line);
-    }
-    if trend.without_time > 0 {
-        let runs = format_count_with_noun(trend.without_time as u64, "run");
-        caveats.add(Cause::MissingValues, format!("Left out for lack of a start time: {runs}."));
-    }
-    if let count @ 1.. = trend.runs.len() - trend.measured_runs().count() {
-        let runs = format_count_with_noun(count as u64, "run");
-        caveats.add(Cause::RunsLeftOut, format!("Left out: {runs} without comparable figures."));
-    }
-    if trend.runs.iter().any(|run| run.card.simulated) {
-        caveats.add(Cause::Simulated, "Simulated runs say nothing of a real cluster.".to_owned());
-    }
-    caveats
 }
 
 fn describe_left_out(reason: LeftOut) -> &'static str {
@@ -202,8 +182,8 @@ fn run_row(trend: &RunTrend, index: usize, has_links: bool) -> Vec<TableCell> {
 /// The latest first.
 fn steps_table(trend: &RunTrend, has_links: bool) -> Block {
     let row = |step: &JudgedStep| {
-        let text =
-            step_headline(step, trend.short_label(step.run_after), trend.lasts(step), None).text;
+        let (run, lasts) = (&trend.short_label(step.run_after), trend.lasts(step));
+        let text = Answer::new(Results::Step { step, run, lasts, plan_change: None }).headline.text;
         let (before, after) = (&trend.runs[step.run_before], &trend.runs[step.run_after]);
         let compare = if has_links {
             comparison_cell("Compare before and after", before, after)
@@ -225,6 +205,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::document::Cause;
     use crate::library::LibraryCard;
     use crate::library::trend::LocalTime;
 

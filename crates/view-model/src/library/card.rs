@@ -2,15 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::judgement::series::RunFigures;
-use fwit_analysis::run::flows::has_only_flows;
-use fwit_analysis::run::flows::leading_flow;
-use fwit_analysis::run::intervals::{IntervalEstimate, interval_quantile_index};
 use fwit_analysis::run::settings::stable_hash;
-use fwit_analysis::run::view::{
-    ErrorCount, Measure, MissingFailures, Percentile, RunEndReason, RunView,
-};
+use fwit_analysis::run::view::{ErrorCount, MissingFailures, RunEndReason};
 use fwit_plan::plan::ReadRouting;
 use fwit_plan::plan::name::test_name;
 use fwit_plan::plan::serialization::PlanFile;
@@ -19,9 +13,6 @@ use fwit_run_file::format::RunFile;
 use fwit_run_file::labels::{EditTimes, UserLabels};
 use fwit_run_file::membership::{SweepMembership, TestMembership};
 use serde::{Deserialize, Serialize};
-
-use crate::document::run::run_headline;
-use crate::run::capacity::step_near_capacity;
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
 pub const CARD_VERSION: u32 = 16;
@@ -211,93 +202,6 @@ impl LibraryCard {
         }
         self
     }
-
-    /// `file_size_bytes` is the size of the run's file.
-    pub fn from_run(view: &RunView, file_size_bytes: u64) -> LibraryCard {
-        let cluster = &view.total.cluster;
-        let problems =
-            view.file.checks.iter().filter(|check| check.is_failed_or_unchecked()).count();
-        let passes = leading_flow(&view.file)
-            .filter(|_| has_only_flows(view))
-            .and_then(|index| view.flows.get(index));
-        let card = LibraryCard {
-            kind: LibraryCardKind::Run,
-            about: String::new(),
-            headline: run_headline(view),
-            version: CARD_VERSION,
-            id: view.file.id.clone(),
-            name: view.file.name.clone(),
-            started_at: view.file.started_at.clone(),
-            ended: view.file.ended,
-            measured_s: view.file.window.measured_s,
-            clients: view.file.concurrency.clients,
-            nodes: u32::try_from(view.file.nodes.len()).unwrap_or(u32::MAX),
-            sticky: view.is_sticky(),
-            read_from: view.file.plan.read_from,
-            has_forwarded_reads: view.file.plan.routed_forwarded_read().is_some(),
-            is_leaderless: !view.file.plan.has_leader() || view.lacks_leader_to_stick_to(),
-            simulated: view.is_simulated(),
-            rate_per_s: view.total.rate_per_s,
-            p50_us: cluster.percentile_us_if_enough_samples(Percentile::P50),
-            p95_us: cluster.percentile_us_if_enough_samples(Percentile::P95),
-            p99_us: cluster.percentile_us_if_enough_samples(Percentile::P99),
-            intervals: card_confidence_intervals(view),
-            errors: view.total.errors(),
-            error_share: view.total.error_share(),
-            missing_failures: view.total.missing_failures,
-            figures: RunFigures::new(view, Measure::Cluster),
-            warning_count: u32::try_from(
-                view.file.health.timing_warnings().len() + view.problems.len().max(problems),
-            )
-            .unwrap_or(u32::MAX),
-            has_failed_check: view
-                .file
-                .checks
-                .iter()
-                .any(|check| check.status == CheckStatus::Failed),
-            bytes: file_size_bytes,
-            tool: view.file.source.as_ref().map(|s| s.tool.clone()).unwrap_or_default(),
-            host: if view.file.source.is_none() {
-                describe_hosts(&view.file.plan)
-            } else {
-                String::new()
-            },
-            failed_pass_share: passes.map(|passes| passes.error_share()),
-            pass_us: passes.and_then(|passes| {
-                passes.response.percentile_us_if_enough_samples(Percentile::P50)
-            }),
-            is_capacity_search: view.file.capacity.is_some(),
-            setting: view.settings().hash(),
-            plan: view.settings().json().into(),
-            test: test_of_run(&view.file),
-            sweep: view.file.sweep.clone(),
-            edited: view.file.edited.clone(),
-            labels: view.file.labels.clone(),
-            search_text: plan_search_text(&view.file.plan),
-        };
-        match view.file.capacity.as_ref().and_then(step_near_capacity) {
-            Some(step) => LibraryCard {
-                rate_per_s: step.delivered_per_s(),
-                p50_us: Some(step.p50_us),
-                p95_us: None,
-                p99_us: Some(step.p99_us),
-                intervals: [None; 4],
-                ..card
-            },
-            None => card,
-        }
-    }
-}
-
-/// Confidence intervals of the rate, p50, p95 and p99.
-fn card_confidence_intervals(view: &RunView) -> [Option<[f64; 2]>; 4] {
-    let Some(spread) = &view.intervals else { return [None; 4] };
-    let spread_at = |p: f64| {
-        interval_quantile_index(p).and_then(|index| spread.at.get(index).copied().flatten())
-    };
-    let ends =
-        |interval: Option<IntervalEstimate>| interval.map(|interval| [interval.low, interval.high]);
-    [ends(spread.rate), ends(spread_at(0.5)), ends(spread_at(0.95)), ends(spread_at(0.99))]
 }
 
 pub(super) fn plan_search_text(plan: &PlanFile) -> String {

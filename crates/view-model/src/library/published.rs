@@ -130,7 +130,7 @@ impl PublishedRunEntry {
             bytes: file_size_bytes,
             started_at: view.file.started_at.clone(),
             about: describe_run(view),
-            headline: crate::document::run::run_headline(view),
+            headline: crate::answer::run_headline(view),
             thumbnail: distribution_thumbnail(view),
             experiment: false,
         }

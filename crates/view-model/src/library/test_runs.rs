@@ -10,7 +10,8 @@ use fwit_run_file::membership::TestMembership;
 use super::card::{LibraryCard, LibraryCardKind};
 use super::groups::RunGroup;
 use super::trend::{PlanChange, describe_setup_changes};
-use crate::comparison::headline::step_headline;
+use crate::answer::Answer;
+use crate::findings::Results;
 
 /// A test's row shows and judges only its latest runs.
 pub const MAX_RECENT_RUNS: usize = 20;
@@ -102,8 +103,8 @@ pub fn test_headline(runs: &[LibraryCard]) -> String {
     let [before, after] = [step.run_before, step.run_after].map(|run| &recent[run]);
     let changes = describe_setup_changes(before, after);
     let plan_change = (!changes.is_empty()).then_some(PlanChange { changes, is_earlier: false });
-    let headline = step_headline(&step, label_in_test(after, &after.name), true, plan_change);
-    headline.to_line()
+    let (run, plan_change) = (&label_in_test(after, &after.name), plan_change.as_ref());
+    Answer::new(Results::Step { step: &step, run, lasts: true, plan_change }).headline.to_line()
 }
 
 #[cfg(test)]

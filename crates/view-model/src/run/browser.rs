@@ -271,8 +271,8 @@ const EASY_RATE_PER_S: f64 = 120.0;
 const MAX_ERROR_SHARE: f64 = 0.2;
 
 /// How the browser limited a run.
-#[derive(Clone, Copy)]
-pub(super) enum BrowserLimit {
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum BrowserLimit {
     Overloaded,
     Connections,
 }
@@ -300,22 +300,20 @@ pub fn adjustable_plan(run: &RunView) -> Option<Plan> {
     validate_plan(&run.file.plan).ok().filter(|_| is_limited && is_from_one_browser)
 }
 
-/// `None` unless the browser limited one of these runs.
-pub(crate) fn describe_browser_limit(runs: &[&RunView]) -> Option<String> {
-    let limits = Vec::from_iter(runs.iter().filter_map(|run| find_browser_limit(run)));
-    let cause = match limits.first()? {
-        BrowserLimit::Overloaded => "it could not keep up with the load",
-        BrowserLimit::Connections => "clients waited for its connections",
-    };
-    let which = match (limits.len(), runs.len()) {
-        (_, 1) => "this run".into(),
-        (2, 2) => "both runs".into(),
-        (limited, all) => format!("{limited} of {all} runs"),
-    };
-    Some(format!(
-        "The browser limited {which}: {cause}. The figures may describe it rather than the \
-         cluster. “fwit serve --native” sends far more."
-    ))
+/// The browser has `limited` so many of `all` runs.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct BrowserLimits {
+    /// Of the first of them.
+    pub limit: BrowserLimit,
+    pub limited: usize,
+    pub all: usize,
+}
+
+impl BrowserLimits {
+    pub fn find(runs: &[&RunView]) -> Option<BrowserLimits> {
+        let limits = Vec::from_iter(runs.iter().filter_map(|run| find_browser_limit(run)));
+        Some(BrowserLimits { limit: *limits.first()?, limited: limits.len(), all: runs.len() })
+    }
 }
 
 /// Notes about all browsers. Empty if the run used only one browser.
@@ -540,7 +538,10 @@ mod tests {
     fn compared_runs_get_the_same_lighter_load() {
         let runs =
             [&run_with(WarningKind::LateTimers, 400.0), &run_with(WarningKind::TooShort, 900.0)];
-        assert!(describe_browser_limit(&runs).unwrap().contains("1 of 2 runs"));
+        assert!(matches!(
+            BrowserLimits::find(&runs),
+            Some(BrowserLimits { limited: 1, all: 2, .. })
+        ));
         let plans = lighter_plans(&runs).unwrap();
         assert_eq!(plans[0].load, plans[1].load);
         assert!((50.0..=100.0).contains(&highest_rate(&plans[0])));

@@ -28,7 +28,7 @@ pub fn capacity_headline(capacity: &CapacityResult) -> String {
 }
 
 /// The line below the headline.
-pub(super) fn capacity_reason(capacity: &CapacityResult) -> String {
+pub(crate) fn capacity_reason(capacity: &CapacityResult) -> String {
     if capacity.found == CapacityFinding::Nothing {
         return "If most requests failed at once, begin with a lower rate. Otherwise give the search more time.".into();
     }

@@ -2,7 +2,6 @@
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_quantities::units::capitalize;
-use fwit_run_file::text_format::join_sentences;
 
 use crate::number_format::{format_count_with_noun, format_integer};
 
@@ -40,24 +39,6 @@ pub(crate) fn met_thresholds(checks: &[Check]) -> impl Iterator<Item = &Check> {
 pub(crate) fn are_thresholds_met(checks: &[Check]) -> bool {
     let count = checks.iter().filter(|check| check.kind == CheckKind::Threshold).count();
     count > 0 && met_thresholds(checks).count() == count
-}
-
-/// Maximum number of checks that a caveat names.
-const MAX_CHECKS_IN_CAVEAT: usize = 3;
-
-/// The first of these checks that were not checked, each with the reason.
-pub(crate) fn describe_unchecked<'a>(checks: impl Iterator<Item = &'a Check>) -> Option<String> {
-    let unchecked = checks.filter(|check| check.status == CheckStatus::NotChecked);
-    join_sentences(unchecked.take(MAX_CHECKS_IN_CAVEAT).map(|check| describe_check(check) + "."))
-}
-
-/// The first of these checks that are inconclusive, each with the reason.
-pub(crate) fn describe_inconclusive<'a>(checks: impl Iterator<Item = &'a Check>) -> Option<String> {
-    let inconclusive = checks.filter(|check| check.status == CheckStatus::Inconclusive);
-    join_sentences(inconclusive.take(MAX_CHECKS_IN_CAVEAT).map(|check| {
-        let detail = check.detail.trim_end_matches('.');
-        format!("The check “{}” is inconclusive: {detail}.", check.name)
-    }))
 }
 
 /// What each failed check says about the cluster, the most serious first.
@@ -118,13 +99,6 @@ fn worst_problem<'a>(checks: impl DoubleEndedIterator<Item = &'a Check>) -> Opti
     problems.max_by_key(|c| {
         (c.waiver.is_none(), c.kind == CheckKind::Fault, c.status, c.kind.is_correctness())
     })
-}
-
-pub fn describe_worst_problem<'a>(
-    checks: impl DoubleEndedIterator<Item = &'a Check>,
-) -> Option<String> {
-    let worst = worst_problem(checks)?;
-    Some(format!("{}: {}.", capitalize(worst.status.label()), describe_check(worst)))
 }
 
 /// The most serious check of compared runs or variants that failed or was not checked.

@@ -39,12 +39,12 @@ mod tests {
     use fwit_analysis::run::view::StatsRow;
 
     use super::*;
-    use crate::run::verdict::run_verdict;
+    use crate::answer::Answer;
 
     #[test]
     fn the_verdict_names_many_preflights_and_likely_cors_errors() {
         let mut run = sample_run_view("a", 1.0);
-        let cause = |run: &RunView| run_verdict(run).cause.unwrap_or_default();
+        let cause = |run: &RunView| Answer::of_run(run).headline.reason();
         assert!(!cause(&run).contains("CORS"));
 
         run.total.preflights = run.total.issued / 2;

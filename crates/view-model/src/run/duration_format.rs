@@ -10,7 +10,7 @@ pub(super) fn format_duration(s: f64) -> String {
 }
 
 /// A duration that was measured in whole seconds.
-pub(super) fn format_approximate_duration(s: f64) -> String {
+pub(crate) fn format_approximate_duration(s: f64) -> String {
     format!("about {:.0} s", s.max(1.0))
 }
 

@@ -10,7 +10,7 @@ use fwit_run_file::connection_settings::{CONNECTION_SETTINGS, ConnectionSetting}
 use fwit_run_file::health::{BROWSER_STALL_FACT, CALIBRATION_FACT, HEARTBEAT_LAG_FACT};
 
 use super::messages::end_reason_label;
-use crate::number_format::{format_bytes, format_count_with_noun, format_integer, format_percent};
+use crate::number_format::{format_bytes, format_count_with_noun, format_percent};
 
 /// The facts that some views leave out, because they say the same elsewhere.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -163,19 +163,11 @@ fn are_many_late(late: u64, total: u64) -> bool {
     late as f64 > MIN_LATE_SHARE * total as f64
 }
 
-/// Why the rate is lower than the number of successes suggests, if that is by much.
-pub fn late_responses_note(run: &RunView) -> Option<String> {
+/// The successful responses that the rate leaves out, if they are many.
+pub(crate) fn count_late_responses(run: &RunView) -> Option<u64> {
     let successes = run.total.successes();
     let late = successes.saturating_sub(run.total.completed);
-    (run.file.source.is_none() && are_many_late(late, successes)).then(|| {
-        format!(
-            "The rate leaves out {} of {}, which arrived after the measured {}. For a true \
-             rate, run much longer than a request takes.",
-            format_integer(late),
-            format_count_with_noun(successes, "successful response"),
-            format_planned_duration(Micros::from_secs(run.file.window.measured_s))
-        )
-    })
+    (run.file.source.is_none() && are_many_late(late, successes)).then_some(late)
 }
 
 /// Why the rates of flows are lower than their numbers of passes suggest, if that is by much.

@@ -1,5 +1,5 @@
 //! What a run has shown. A finding is data: [`super::ranking`] finds and orders them, and
-//! [`super::wording`] turns one into a sentence.
+//! [`crate::wording`] turns one into a sentence.
 
 use fwit_analysis::checks::{Check, CheckStatus};
 use fwit_analysis::judgement::JudgedMetric;
@@ -15,6 +15,7 @@ use fwit_analysis::run::view::{
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::{FaultResult, RollingStep};
 use fwit_run_file::flows::FlowStepResult;
+use fwit_run_file::verification::NonLinearizableHistory;
 
 use super::checks::{CheckProblem, SeriousFailure};
 use super::nodes::Slowness;
@@ -26,7 +27,7 @@ pub(crate) enum RunFinding<'a> {
     // Checks.
     Serious(SeriousFailure<'a>),
     /// The first one that shows a history not to be linearizable.
-    Contradiction,
+    Contradiction(&'a NonLinearizableHistory),
     Check(CheckProblem),
     DetailOfCheck(&'a Check),
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use fwit_analysis::judgement::health::{
-    describe_problems_beside_delays, displayed_verdict, first_sentence, health_without_caveats,
+    displayed_verdict, first_sentence, health_without_caveats, problems_beside_delays,
     with_other_problems,
 };
 use fwit_analysis::run::view::{
@@ -364,39 +364,50 @@ pub fn describe_withheld_in_trial(count: usize) -> Option<String> {
     (count > 0).then(|| format!("Not checked: fwit withheld {requests}."))
 }
 
-/// What may have distorted the timing, with its size. `None` if the load generator was only delayed,
-/// and by too little to matter for the median.
-pub(crate) fn describe_timing_problem(run: &RunView) -> Option<String> {
-    const MIN_DELAY_SHARE: f64 = 0.05;
-    let health = health_without_caveats(&run.file.health);
-    if !matches!(health.verdict, HealthVerdict::Doubtful | HealthVerdict::ClientLimited)
-        || run.file.source.is_some()
-    {
-        return None;
+/// How much the load generator may have distorted the timing.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum TimingProblem {
+    OfUnknownSize,
+    Delay {
+        delay: Micros,
+        median: Micros,
+    },
+    /// The disturbed share of the run's time.
+    Share(f64),
+    /// Its delays are too small to matter, but it had other problems.
+    BesideDelays,
+}
+
+impl TimingProblem {
+    /// `None` if the load generator was only delayed, and by too little to matter for the median.
+    pub fn find(run: &RunView) -> Option<TimingProblem> {
+        const MIN_DELAY_SHARE: f64 = 0.05;
+        let health = health_without_caveats(&run.file.health);
+        if !matches!(health.verdict, HealthVerdict::Doubtful | HealthVerdict::ClientLimited)
+            || run.file.source.is_some()
+        {
+            return None;
+        }
+        // With any limit, response times may include the wait for a connection or a free client.
+        let is_only_delayed =
+            run.file.health.limits().is_empty() && !health.client_side_warnings().is_empty();
+        let medians = [run.total.cluster, run.total.response]
+            .map(|latency| latency.percentile_us_if_enough_samples(Percentile::P50));
+        let (true, [Some(cluster_us), Some(response_us)]) = (is_only_delayed, medians) else {
+            return Some(TimingProblem::OfUnknownSize);
+        };
+        let delay = Micros(response_us.saturating_sub(cluster_us));
+        if delay.0 as f64 >= MIN_DELAY_SHARE * cluster_us as f64 {
+            return Some(TimingProblem::Delay { delay, median: Micros(cluster_us) });
+        }
+        let disturbed_s: f64 = health.annotations.iter().map(|span| span.until_s - span.at_s).sum();
+        let WindowDurations { warmup_s, measured_s } = run.file.window;
+        let share = (disturbed_s / (warmup_s + measured_s)).min(1.0);
+        if share >= MIN_DELAY_SHARE {
+            return Some(TimingProblem::Share(share));
+        }
+        problems_beside_delays(&health).next().map(|_| TimingProblem::BesideDelays)
     }
-    let (_, reason) = summarize_health(run, &health);
-    // With any limit, response times may include the wait for a connection or a free client.
-    let is_only_delayed =
-        run.file.health.limits().is_empty() && !health.client_side_warnings().is_empty();
-    let medians = [run.total.cluster, run.total.response]
-        .map(|latency| latency.percentile_us_if_enough_samples(Percentile::P50));
-    let (true, [Some(cluster_us), Some(response_us)]) = (is_only_delayed, medians) else {
-        return Some(reason);
-    };
-    let delay = Micros(response_us.saturating_sub(cluster_us));
-    if delay.0 as f64 >= MIN_DELAY_SHARE * cluster_us as f64 {
-        return Some(format!(
-            "The client added {delay} on top of a median of {}. {reason}",
-            Micros(cluster_us)
-        ));
-    }
-    let disturbed_s: f64 = health.annotations.iter().map(|span| span.until_s - span.at_s).sum();
-    let WindowDurations { warmup_s, measured_s } = run.file.window;
-    let share = (disturbed_s / (warmup_s + measured_s)).min(1.0);
-    if share >= MIN_DELAY_SHARE {
-        return Some(format!("It concerns up to {:.0} % of the run. {reason}", 100.0 * share));
-    }
-    describe_problems_beside_delays(&health)
 }
 
 #[cfg(test)]
@@ -406,6 +417,10 @@ mod tests {
 
     use super::*;
     use crate::document::summary::run_summary;
+
+    fn describe_timing_problem(run: &RunView) -> Option<String> {
+        crate::answer::Answer::of_run(run).caveats.line(crate::document::Cause::Timing).cloned()
+    }
 
     #[test]
     fn one_timing_problem_does_not_hide_another() {

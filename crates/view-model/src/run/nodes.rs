@@ -320,7 +320,7 @@ fn describe_first_leader(leadership: &LeadershipHistory) -> Option<String> {
     Some(format!("{first} led {}.", if has_always_led { "throughout" } else { "first" }))
 }
 
-pub(super) fn describe_election_outcome(e: &LeaderElection) -> String {
+pub(crate) fn describe_election_outcome(e: &LeaderElection) -> String {
     match &e.to {
         Some(to) if *to == e.from => format!("{to} leads again"),
         Some(to) => format!("{to} took over from {}", e.from),

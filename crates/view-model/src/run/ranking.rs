@@ -2,12 +2,14 @@
 
 mod faults;
 mod passes;
+#[cfg(test)]
+mod tests;
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::judgement::failures;
 use fwit_analysis::judgement::generator_error::LoadGenerator;
 use fwit_analysis::judgement::single_run::{
-    FailingNode, LatencyExplanation, LatencyShift, Medians,
+    FailingNode, LatencyExplanation, LatencyShift, Medians, large_client_delay,
 };
 use fwit_analysis::run::client_groups::Requests;
 use fwit_analysis::run::flows::has_only_flows;
@@ -56,6 +58,12 @@ pub(crate) fn rank_run_findings(run: &RunView, delay: ClientDelay) -> RankedRun<
     ranked
 }
 
+/// Whether the verdict's cause is that clients stick to a leader that is much further away than
+/// another node.
+pub(crate) fn has_distant_leader(run: &RunView) -> bool {
+    rank_run_findings(run, large_client_delay(run)).has_distant_leader
+}
+
 /// Without the outages that the verdict on a fault already reports.
 pub(crate) fn problems_beside_verdict(run: &RunView) -> impl Iterator<Item = &RunProblem> {
     let has_faults = !faults::find(run).is_empty();
@@ -75,15 +83,19 @@ pub(crate) fn find_failed_check(run: &RunView) -> Option<(RunFinding<'_>, Vec<Ru
             && (check.kind == CheckKind::Threshold || run.total.successes() > 0)
     };
     let (failure, evidence) = match SeriousFailure::find(&run.file.checks) {
-        Some(failure) => (RunFinding::Serious(failure), RunFinding::Contradiction),
+        Some(failure) => {
+            let history = run.file.verification.as_ref().and_then(|it| it.linearizable.as_ref());
+            let first = history.and_then(|history| history.contradictions.first());
+            (RunFinding::Serious(failure), first.map(RunFinding::Contradiction))
+        }
         None => {
             let check = run.file.checks.iter().find(is_news)?;
             let problem = CheckProblem { check: check.clone(), count: 1 };
-            (RunFinding::Check(problem), RunFinding::DetailOfCheck(check))
+            (RunFinding::Check(problem), Some(RunFinding::DetailOfCheck(check)))
         }
     };
     let groups = GroupFigures::of_homes(&run.client_groups).map(RunFinding::ClientGroups);
-    Some((failure, [evidence].into_iter().chain(groups).collect()))
+    Some((failure, evidence.into_iter().chain(groups).collect()))
 }
 
 /// `None` for a run whose main result is its latency.

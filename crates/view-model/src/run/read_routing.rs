@@ -6,7 +6,7 @@ use fwit_plan::plan::{Plan, ReadRouting};
 
 use super::browser::plans_of;
 use super::stickiness::has_known_leader;
-use crate::number_format::{format_integer, format_percent, join_some_with_and};
+use crate::number_format::{format_integer, format_percent};
 
 /// The plan to run after these, if they compare stickiness.
 pub fn plan_with_reads_from_followers(runs: &[&RunView]) -> Option<Plan> {
@@ -70,22 +70,13 @@ impl StaleReads {
     }
 }
 
-/// A caveat about the named groups that had stale reads, with the highest share first.
-pub(crate) fn describe_stale_reads(mut groups: Vec<(String, StaleReads)>) -> Option<String> {
-    const MAX_LIST_ITEMS: usize = 4;
-    groups.retain(|(_, stale)| stale.share > 0.0);
-    if groups.is_empty() {
-        return None;
-    }
+/// Those of the named groups that had any, with the highest share first. `None` if none had.
+pub(crate) fn rank_stale_reads(
+    groups: impl IntoIterator<Item = (String, StaleReads)>,
+) -> Option<Vec<(String, StaleReads)>> {
+    let mut groups = Vec::from_iter(groups.into_iter().filter(|(_, stale)| stale.share > 0.0));
     groups.sort_by(|(_, a), (_, b)| b.share.total_cmp(&a.share));
-    let parts = Vec::from_iter(
-        groups.iter().map(|(name, stale)| format!("“{name}” ({} checked reads)", stale.describe())),
-    );
-    let noun = if parts.len() > MAX_LIST_ITEMS { " groups" } else { "" };
-    Some(format!(
-        "Reads returned a stale value in {}{noun}.",
-        join_some_with_and(&parts, MAX_LIST_ITEMS)
-    ))
+    (!groups.is_empty()).then_some(groups)
 }
 
 /// Whether its checked reads all returned the newest value. That says nothing about followers if they
@@ -110,11 +101,13 @@ mod tests {
     fn the_groups_with_the_most_stale_reads_are_named() {
         let group =
             |(name, share): (&str, f64)| (name.to_string(), StaleReads { share, checked: 800 });
-        assert_eq!(describe_stale_reads(vec![group(("a", 0.0))]), None);
+        assert!(rank_stale_reads([group(("a", 0.0))]).is_none());
 
         let groups =
             [("a", 0.0), ("b", 0.1), ("c", 0.4), ("d", 0.2), ("e", 0.3), ("f", 0.1)].map(group);
-        let text = describe_stale_reads(groups.into()).unwrap();
+        let caveat = crate::caveat::Caveat::StaleReads(rank_stale_reads(groups).unwrap());
+        let finding = crate::findings::Finding::Caveat(caveat);
+        let text = crate::wording::describe_finding(&finding, Default::default()).unwrap();
         let first = format!("value in “c” ({} of 800 checked reads), “e” ", format_percent(0.4));
         assert!(text.contains(&first), "{text}");
         assert!(text.ends_with(") and 2 more groups."), "{text}");

@@ -6,7 +6,7 @@ use fwit_plan::plan::ReadRouting;
 use fwit_plan::plan::serialization::PlanFile;
 
 use super::nodes::may_forward;
-use super::stickiness::{MISSING_LEADER_NOTE, has_known_leader, is_often_redirected};
+use super::stickiness::{has_known_leader, is_often_redirected};
 
 /// Whether the plans differ in where clients send their requests.
 pub fn differ_in_routing(runs: &[&RunView]) -> bool {
@@ -75,31 +75,39 @@ pub(crate) fn leader_cpu_cores(run: &RunView) -> Option<f64> {
     (!cores.is_empty()).then(|| cores.iter().sum::<f64>() / cores.len() as f64)
 }
 
-/// One sentence about a run in progress. `None` unless its nodes have a leader.
-pub(crate) fn describe_routing(run: &RunView) -> Option<String> {
-    let plan = &run.file.plan;
-    if run.lacks_leader_to_stick_to() {
-        return Some(MISSING_LEADER_NOTE.into());
-    }
-    if run.file.nodes.len() < 2 || !plan.has_leader() {
-        return None;
-    }
-    let readers = match plan.read_from {
-        Some(ReadRouting::Followers) => Some("the followers in turn"),
-        Some(ReadRouting::Home) => Some("its own node"),
-        Some(ReadRouting::Nearest) => Some("the nearest nodes"),
-        Some(ReadRouting::Leader) | None => None,
-    };
-    let hand_overs = NodeHandOvers::find(run);
-    let course = match readers {
-        Some(nodes) => format!("sends its writes to the leader, and its reads to {nodes}"),
-        None if run.is_sticky() => {
-            "sticks to the leader, and sends it both its writes and its reads".into()
+/// Where each client of a run sends its requests.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum ClientRouting {
+    MissingLeader,
+    /// Writes go to the leader.
+    ReadsFromFollowers,
+    ReadsFromHome,
+    ReadsFromNearest,
+    Sticky,
+    /// Only writes are redirected to the leader.
+    RedirectedWrites,
+    Home,
+}
+
+impl ClientRouting {
+    /// `None` unless the run's nodes have a leader.
+    pub fn find(run: &RunView) -> Option<ClientRouting> {
+        let plan = &run.file.plan;
+        if run.lacks_leader_to_stick_to() {
+            return Some(ClientRouting::MissingLeader);
         }
-        None if hand_overs.redirected == [OperationKind::Write] => {
-            "keeps reading from its own node, and only writes are redirected to the leader".into()
+        if run.file.nodes.len() < 2 || !plan.has_leader() {
+            return None;
         }
-        None => "keeps its own node, whether that is the leader or a follower".into(),
-    };
-    Some(format!("In this run, each client {course}."))
+        Some(match plan.read_from {
+            Some(ReadRouting::Followers) => ClientRouting::ReadsFromFollowers,
+            Some(ReadRouting::Home) => ClientRouting::ReadsFromHome,
+            Some(ReadRouting::Nearest) => ClientRouting::ReadsFromNearest,
+            _ if run.is_sticky() => ClientRouting::Sticky,
+            _ if NodeHandOvers::find(run).redirected == [OperationKind::Write] => {
+                ClientRouting::RedirectedWrites
+            }
+            _ => ClientRouting::Home,
+        })
+    }
 }

@@ -18,7 +18,7 @@ fn format_level(level: f64) -> String {
 }
 
 /// `None` unless a stage was clearly slower than the baseline.
-pub(super) fn describe_slowdown(run: &RunView, results: &StageResults) -> Option<String> {
+pub(crate) fn describe_slowdown(run: &RunView, results: &StageResults) -> Option<String> {
     let series = results.main_series()?;
     let slowdown = series.slowdown?;
     let subject = match &series.flow {

@@ -9,14 +9,6 @@ use fwit_quantities::units::Micros;
 use crate::filter_names::OPERATION_KINDS;
 use crate::number_format::{format_count_with_noun, join_with_and};
 
-pub(crate) const BLENDED_GROUPS_NOTE: &str = "Some clients are much faster than others, so a median of all says little. Their groups \
-    need the cluster latency of all nodes, and the same home nodes.";
-pub(crate) const GROUPS_OF_WHOLE_RUN_NOTE: &str = "The medians of the groups of clients are those of the whole run. Older files \
-    and long links don't have them for single seconds.";
-
-pub(crate) const MISSING_LEADER_NOTE: &str =
-    "The leader is not among these nodes, so clients used only followers. Add its address.";
-
 pub(super) fn has_known_leader(run: &RunView) -> bool {
     run.file.nodes.iter().any(|node| node.leads == Some(true))
 }
@@ -48,25 +40,30 @@ pub(crate) fn nothing_redirects(run: &RunView) -> bool {
     has_written_to_followers || run.total.errors() == 0 && run.clients.iter().all(is_at_home)
 }
 
-pub(crate) fn stickiness_note(run: &RunView) -> Option<String> {
-    if run.lacks_leader_to_stick_to() {
-        return Some(MISSING_LEADER_NOTE.into());
+/// Why a run's routing did not have its usual effect.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum StickinessProblem {
+    MissingLeader,
+    RedirectedReads,
+    ForwardedRead,
+    NothingRedirected { has_known_leader: bool },
+}
+
+impl StickinessProblem {
+    pub fn find(run: &RunView) -> Option<StickinessProblem> {
+        let plan = &run.file.plan;
+        if run.lacks_leader_to_stick_to() {
+            Some(StickinessProblem::MissingLeader)
+        } else if plan.routes_reads_separately() && is_often_redirected(run, OperationKind::Read) {
+            Some(StickinessProblem::RedirectedReads)
+        } else if plan.read_from.is_some() {
+            plan.routed_forwarded_read().map(|_| StickinessProblem::ForwardedRead)
+        } else {
+            (run.is_sticky() && nothing_redirects(run)).then(|| {
+                StickinessProblem::NothingRedirected { has_known_leader: has_known_leader(run) }
+            })
+        }
     }
-    if run.file.plan.routes_reads_separately() && is_often_redirected(run, OperationKind::Read) {
-        return Some(
-            "Followers redirected reads, so `read_from` only added a round trip to those.".into(),
-        );
-    }
-    if run.file.plan.read_from.is_some() {
-        return run.file.plan.describe_forwarded_read();
-    }
-    let remedy = if has_known_leader(run) {
-        "With `send_to_leader`, all clients use the leader."
-    } else {
-        "The leader is unknown: if the nodes share a host, give each its `raft` address."
-    };
-    (run.is_sticky() && nothing_redirects(run))
-        .then(|| format!("Nothing redirected, so stickiness had no effect. {remedy}"))
 }
 
 /// The latency of each group of clients, if groups differ clearly.

@@ -3,6 +3,7 @@
 
 use fwit_import::{ImportEntry, ImportOverrides, ImportedItem, ValueInterpretation};
 use fwit_tasks::to_opened_run;
+use fwit_view_model::experiment::stored_sentences::with_sentences;
 use fwit_worker_protocol::{FromWorker, OpenedExperiment, OpenedItem};
 use web_sys::Blob;
 
@@ -53,6 +54,7 @@ fn to_imported_message(ImportEntry { name, item }: ImportEntry) -> FromWorker {
         ImportedItem::Run(file) => Ok(OpenedItem::Run(Box::new(to_opened_run(&file)))),
         ImportedItem::Experiment(bytes) => {
             let (file, view) = fwit_analysis::experiment::read_and_analyze_experiment(&bytes)
+                .map(with_sentences)
                 .map_err(|e| e.to_string())?;
             let json = fwit_plan::json::to_compact_string(&file);
             Ok(OpenedItem::Experiment(Box::new(OpenedExperiment { json, view })))

@@ -15,6 +15,7 @@ use fwit_run_file::{RunFileError, read_run_file};
 use fwit_tasks::leftover_keys::delete_leftover_keys;
 use fwit_tasks::undo_fault::undo_fault;
 use fwit_tasks::{check, to_opened_run, trial};
+use fwit_view_model::experiment::stored_sentences::with_sentences;
 use fwit_worker_protocol::{
     ApplyText, CalibrateBrowser, CheckConnections, DeleteLeftoverKeys, DescribeDataFile,
     EncodeLink, ExportK6Script, ExportRun, ExportedFile, ExtractComparedPart, FindAddresses,
@@ -177,7 +178,7 @@ fn open_saved_file(comparisons: &RunComparisonQueue, bytes: &[u8]) -> Result<Ope
         Err(error @ RunFileError::NotARun(_)) => error,
         Err(error) => return Err(error.to_string()),
     };
-    match read_and_analyze_experiment(bytes) {
+    match read_and_analyze_experiment(bytes).map(with_sentences) {
         Ok((file, view)) => {
             let json = to_compact_string(&file);
             Ok(OpenedItem::Experiment(Box::new(OpenedExperiment { json, view })))

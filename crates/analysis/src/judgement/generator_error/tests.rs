@@ -4,7 +4,7 @@ use fwit_quantities::sides::Sides;
 use fwit_run_file::warning::{WarningKind, WarningLevel};
 
 use super::*;
-use crate::judgement::sentence::{describe_conclusion, describe_open_figures, mark_unconfirmed};
+use crate::judgement::open_figures::OpenFigures;
 use crate::judgement::{
     Conclusion, Estimate, Judgement, Outcome, Policy, Reason, RuleEvidence, RunProfile, Samples,
     Scope, compare, judge_rule,
@@ -45,13 +45,6 @@ fn judge_pair(runs: Sides<&RunView>, measure: Measure, estimates: &[Estimate]) -
     compare(&samples, &estimates.to_vec(), &chosen, Policy::Report)
 }
 
-fn headline(judgement: &Judgement) -> String {
-    let conclusion = Conclusion::new(&[judgement]);
-    let open = describe_open_figures(conclusion, judgement).unwrap_or_default();
-    let sentence = describe_conclusion(conclusion, Sides::new("A", "B"), "");
-    format!("{} {open}", mark_unconfirmed(sentence, conclusion.claims())).trim_end().into()
-}
-
 #[test]
 fn each_figure_has_its_own_error() {
     let estimates = [
@@ -65,17 +58,22 @@ fn each_figure_has_its_own_error() {
             &estimates,
         )
     };
-    assert_eq!(headline(&judge_with(4.0)), "B: reads 8.5× faster (unconfirmed).");
-    assert_eq!(judge_with(4.0).work.browser_limit, None);
-    assert_eq!(
-        headline(&judge_with(90.0)),
-        "B: reads at least 6× faster (unconfirmed). Can't tell for writes: the difference is within the browser's delay."
-    );
-    assert_eq!(judge_with(90.0).work.browser_limit, Some(BrowserLimit::TooSmall));
-    assert_eq!(
-        headline(&judge_with(400.0)),
-        "Can't tell for reads and writes: the difference is within the browser's delay."
-    );
+    let [small, medium, large] = [4.0, 90.0, 400.0].map(judge_with);
+    let masked = Outcome::NotComparable(Reason::GeneratorDelay(LoadGenerator::Browser));
+    let outcomes = |it: &Judgement| [0, 1].map(|index| it.metrics[index].verdict.outcome());
+    let open = |judgement| OpenFigures::find(Conclusion::new(&[judgement]), judgement);
+
+    assert_eq!(Vec::from_iter(Conclusion::new(&[&small]).claims()), [&small.metrics[0]]);
+    assert_eq!(small.metrics[0].describe(""), "reads 8.5× faster");
+    assert_eq!((open(&small), small.work.browser_limit), (None, None));
+
+    assert_eq!(outcomes(&medium), [Outcome::Better, masked]);
+    assert_eq!(medium.metrics[0].describe(""), "reads at least 6× faster");
+    assert_eq!(open(&medium), Some(OpenFigures::Masked(&medium)));
+    assert_eq!(medium.work.browser_limit, Some(BrowserLimit::TooSmall));
+
+    assert_eq!(outcomes(&large), [masked; 2]);
+    assert!(matches!(Conclusion::new(&[&large]), Conclusion::Masked(..)));
 }
 
 #[test]

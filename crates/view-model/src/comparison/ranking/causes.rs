@@ -1,13 +1,15 @@
 //! Why one side is faster than another, or its clients fall into groups, if the runs have evidence.
 
-use fwit_analysis::judgement::Subject;
+use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::single_run::saturated_leader_rate;
+use fwit_analysis::judgement::{Conclusion, Subject};
 use fwit_analysis::run::view::RunView;
 use fwit_quantities::sides::Sides;
 
 use super::{BASELINE, CANDIDATE, ONLY_ROW, RankedFindings};
+use crate::caveat::CaveatSet;
 use crate::comparison::caveats::has_unplanned_fault;
-use crate::comparison::finding::Finding;
+use crate::comparison::finding::ComparisonFinding;
 use crate::comparison::input::HeadlineInput;
 use crate::run::routing::{NodeHandOvers, differ_in_routing};
 use crate::run::slowness_cause::SlownessCause;
@@ -17,7 +19,7 @@ use crate::run::stickiness::{GroupFigures, dividing_kind, nothing_redirects};
 pub(super) fn find_cause_of_change<'a>(
     input: HeadlineInput<'a>,
     ranked: &RankedFindings,
-) -> Option<Finding<'a>> {
+) -> Option<ComparisonFinding<'a>> {
     let groups = 0..input.table.grouping.rows.get(ranked.row)?.runs.len();
     let runs = Vec::from_iter(groups.filter_map(|group| input.runs_of(ranked.row, group).next()));
     let has_change = ranked.figures.iter().any(|figure| figure.verdict.is_change());
@@ -35,7 +37,7 @@ pub(super) fn find_cause_of_change<'a>(
     }));
     let forwarding = causes.iter().find(|(_, cause)| matches!(cause, SlownessCause::Forwarding(_)));
     if let Some((run, cause)) = forwarding {
-        return Some(Finding::SlowClients(run, *cause));
+        return Some(ComparisonFinding::SlowClients(run, *cause));
     }
     // Clients don't see the requests that followers pass on, so the leader's load is unknown then.
     let visible = Vec::from_iter(
@@ -45,9 +47,32 @@ pub(super) fn find_cause_of_change<'a>(
         visible[index + 1..].iter().map(move |second| Sides::new(*first, *second))
     });
     if let Some(rate_per_s) = pairs.find_map(saturated_leader_rate) {
-        return Some(Finding::SaturatedLeader { rate_per_s, is_routing_compared: true });
+        return Some(ComparisonFinding::SaturatedLeader { rate_per_s, is_routing_compared: true });
     }
-    causes.first().map(|(run, cause)| Finding::SlowClients(run, *cause))
+    causes.first().map(|(run, cause)| ComparisonFinding::SlowClients(run, *cause))
+}
+
+/// The caveat that leaves it open, or the groups of clients behind it.
+pub(super) fn explain_conclusion<'a>(
+    input: HeadlineInput<'a>,
+    conclusion: Conclusion,
+    caveats: &CaveatSet,
+) -> Vec<ComparisonFinding<'a>> {
+    let caveat = |cause: Option<Cause>| {
+        Vec::from_iter(cause.filter(|it| caveats.has(*it)).map(ComparisonFinding::Caveat))
+    };
+    if let Conclusion::NotComparable(reason, _) = conclusion {
+        return caveat(Cause::explaining(reason));
+    }
+    // The medians of groups of clients explain no change of a tail.
+    if conclusion.claims().next().is_some_and(|it| it.estimate.metric.is_tail()) {
+        return Vec::new();
+    }
+    let of_groups = find_client_groups(input);
+    match conclusion {
+        Conclusion::Masked(..) if of_groups.is_empty() => caveat(Some(Cause::ClientDelay)),
+        _ => of_groups,
+    }
 }
 
 /// Then the routing is not all that has changed, and gets no credit.
@@ -55,28 +80,28 @@ fn find_other_requests<'a>(
     input: HeadlineInput,
     ranked: &RankedFindings,
     runs: &[&RunView],
-) -> Option<Finding<'a>> {
+) -> Option<ComparisonFinding<'a>> {
     let is_sent = |op: &str| runs.iter().any(|run| run.file.plan.sends(op));
     let mut replaced = runs.iter().flat_map(|run| run.file.plan.replaced_reads());
     if let Some((planned, sent)) =
         replaced.find(|(planned, sent)| is_sent(planned) && is_sent(sent))
     {
-        return Some(Finding::ReplacedRead(planned.into(), sent.into()));
+        return Some(ComparisonFinding::ReplacedRead(planned.into(), sent.into()));
     }
     let judgement = &input.table.cells[ranked.row].get(ranked.group)?.judgement;
-    judgement.work.mix_differs.then_some(Finding::OtherMix)
+    judgement.work.mix_differs.then_some(ComparisonFinding::OtherMix)
 }
 
 /// The groups of clients on one of two sides with their cause, or that stickiness had no effect.
-pub(super) fn find_client_groups(input: HeadlineInput<'_>) -> Vec<Finding<'_>> {
+pub(super) fn find_client_groups(input: HeadlineInput<'_>) -> Vec<ComparisonFinding<'_>> {
     let Some(pair) = whole_pair(input) else { return Vec::new() };
     if input.whole_runs.iter().any(|run| run.lacks_leader_to_stick_to()) {
-        return vec![Finding::LeaderNotAmongNodes];
+        return vec![ComparisonFinding::LeaderNotAmongNodes];
     }
     if pair.baseline.is_sticky() != pair.candidate.is_sticky()
         && input.whole_runs.iter().all(|run| nothing_redirects(run))
     {
-        return vec![Finding::NothingRedirected];
+        return vec![ComparisonFinding::NothingRedirected];
     }
     let groups = find_groups_in(input, CANDIDATE).or_else(|| find_groups_in(input, BASELINE));
     groups.map_or(Vec::new(), |groups| {
@@ -84,26 +109,26 @@ pub(super) fn find_client_groups(input: HeadlineInput<'_>) -> Vec<Finding<'_>> {
     })
 }
 
-fn find_groups_in(input: HeadlineInput<'_>, group: usize) -> Option<Finding<'_>> {
+fn find_groups_in(input: HeadlineInput<'_>, group: usize) -> Option<ComparisonFinding<'_>> {
     if let Some(figures) = GroupFigures::of_homes(&input.table.cells[ONLY_ROW][group].clients) {
-        return Some(Finding::ClientGroups { group, is_of_one_repeat: false, figures });
+        return Some(ComparisonFinding::ClientGroups { group, is_of_one_repeat: false, figures });
     }
     let repeats = Vec::from_iter(input.runs_of(ONLY_ROW, group));
     let run = repeats.first()?;
     let are_alike = repeats.iter().all(|repeat| dividing_kind(repeat) == dividing_kind(run));
     let figures = GroupFigures::of_run(run).filter(|_| are_alike)?;
-    Some(Finding::ClientGroups { group, is_of_one_repeat: repeats.len() > 1, figures })
+    Some(ComparisonFinding::ClientGroups { group, is_of_one_repeat: repeats.len() > 1, figures })
 }
 
 /// `None` for different routings, which have [`find_cause_of_change`].
-pub(super) fn find_cause_of_groups(input: HeadlineInput<'_>) -> Option<Finding<'_>> {
+pub(super) fn find_cause_of_groups(input: HeadlineInput<'_>) -> Option<ComparisonFinding<'_>> {
     let pair = whole_pair(input).filter(|it| !differ_in_routing(&[it.baseline, it.candidate]))?;
     if let Some(rate_per_s) = saturated_leader_rate(pair) {
-        return Some(Finding::SaturatedLeader { rate_per_s, is_routing_compared: false });
+        return Some(ComparisonFinding::SaturatedLeader { rate_per_s, is_routing_compared: false });
     }
     [pair.candidate, pair.baseline]
         .into_iter()
-        .find_map(|run| Some(Finding::SlowClients(run, SlownessCause::find(run)?)))
+        .find_map(|run| Some(ComparisonFinding::SlowClients(run, SlownessCause::find(run)?)))
 }
 
 /// The first run of each side, if two are compared without a filter.

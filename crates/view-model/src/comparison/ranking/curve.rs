@@ -4,7 +4,7 @@ use fwit_analysis::judgement::comparison::Comparison;
 
 use super::{BASELINE, ONLY_ROW, RankedFindings};
 use crate::comparison::caveats::NOTABLE_ERROR_SHARE;
-use crate::comparison::finding::{Finding, Level};
+use crate::comparison::finding::{ComparisonFinding, Level};
 
 const ONLY_GROUP: usize = 0;
 /// The index of the typical latency among the metrics, if the table has latencies.
@@ -48,22 +48,25 @@ fn find_most_errors(table: &Comparison) -> Option<(usize, f64)> {
 pub(super) fn find_peak<'a>(table: &'a Comparison) -> RankedFindings<'a> {
     let (rate_metric, peak) = (rate_metric(table), peak_row(table));
     let rate_in = |row: usize| level(table, row, ONLY_GROUP, rate_metric);
-    let errors = find_most_errors(table).map(|(row, share)| Finding::RequestsFailed { row, share });
+    let errors = find_most_errors(table)
+        .map(|(row, share)| ComparisonFinding::RequestsFailed { row, share });
     let Some(rate) = rate_in(peak) else {
-        return RankedFindings::new(errors.unwrap_or(Finding::NoValues), peak, BASELINE);
+        return RankedFindings::new(errors.unwrap_or(ComparisonFinding::NoValues), peak, BASELINE);
     };
     let others = (0..table.cells.len()).filter(|row| *row != peak).filter_map(rate_in);
     let lowest = others.min_by(|a, b| a.values[0].total_cmp(&b.values[0]));
     let mut further = None;
     let verdict = match lowest.filter(|_| !is_on_curve(table, peak)) {
-        Some(lowest) => Finding::Range([lowest, rate]),
+        Some(lowest) => ComparisonFinding::Range([lowest, rate]),
         None => {
             let last = last_row_of_curve(table, peak);
-            further =
-                last.filter(|last| *last != peak).and_then(rate_in).map(Finding::AtHighestLoad);
+            further = last
+                .filter(|last| *last != peak)
+                .and_then(rate_in)
+                .map(ComparisonFinding::AtHighestLoad);
             let latency = level(table, peak, ONLY_GROUP, TYPICAL_LATENCY)
                 .filter(|_| rate_metric != TYPICAL_LATENCY);
-            Finding::Peak { rate, latency, may_rise: last == Some(peak) }
+            ComparisonFinding::Peak { rate, latency, may_rise: last == Some(peak) }
         }
     };
     match errors {
@@ -85,8 +88,8 @@ pub(super) fn find_without_baseline<'a>(table: &'a Comparison) -> Option<RankedF
         successful.iter().filter_map(|it| Some((*it, level(table, ONLY_ROW, *it, metric)?)));
     let (group, rate) = rates.max_by(|(_, a), (_, b)| a.values[0].total_cmp(&b.values[0]))?;
     Some(
-        RankedFindings::new(Finding::HighestRate { group, rate }, ONLY_ROW, group)
-            .with([Finding::BaselineFailed]),
+        RankedFindings::new(ComparisonFinding::HighestRate { group, rate }, ONLY_ROW, group)
+            .with([ComparisonFinding::BaselineFailed]),
     )
 }
 

@@ -5,7 +5,7 @@ use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::judgement::{JudgedMetric, Subject};
 use fwit_analysis::run::view::RunView;
 
-use crate::comparison::finding::Finding;
+use crate::comparison::finding::ComparisonFinding;
 use crate::comparison::input::HeadlineInput;
 use crate::run::checks::CheckProblem;
 
@@ -13,13 +13,13 @@ use crate::run::checks::CheckProblem;
 pub(super) fn find_in_runs<'a>(
     input: HeadlineInput,
     named: &[JudgedMetric],
-) -> Option<Finding<'a>> {
+) -> Option<ComparisonFinding<'a>> {
     find_empty_run(input)
-        .or_else(|| find_failed_check(input, named).map(Finding::Check))
+        .or_else(|| find_failed_check(input, named).map(ComparisonFinding::Check))
         .or_else(|| find_outage(input))
 }
 
-pub(super) fn find_in_experiment(view: &ExperimentView) -> Option<Finding<'_>> {
+pub(super) fn find_in_experiment(view: &ExperimentView) -> Option<ComparisonFinding<'_>> {
     let is_outside_verdict = |check: &&Check| {
         let kinds = [CheckKind::Comparison, CheckKind::BenchmarkNumbers, CheckKind::LoadCompleted];
         !kinds.contains(&check.kind) && check.waiver != Some(CheckWaiver::Baseline)
@@ -28,19 +28,25 @@ pub(super) fn find_in_experiment(view: &ExperimentView) -> Option<Finding<'_>> {
     let is_worse =
         |check: &Check| check.kind == CheckKind::Comparison && check.status == CheckStatus::Failed;
     let early_end = view.problem.as_deref().filter(|_| !view.checks.iter().any(is_worse));
-    early_end.map(Finding::EndedEarly).or_else(|| CheckProblem::find(&checks).map(Finding::Check))
+    early_end
+        .map(ComparisonFinding::EndedEarly)
+        .or_else(|| CheckProblem::find(&checks).map(ComparisonFinding::Check))
 }
 
-fn find_empty_run<'a>(HeadlineInput { table, runs, .. }: HeadlineInput) -> Option<Finding<'a>> {
+fn find_empty_run<'a>(
+    HeadlineInput { table, runs, .. }: HeadlineInput,
+) -> Option<ComparisonFinding<'a>> {
     let is_empty = |run: &&RunView| {
         run.total.issued == 0 && (run.total.completed == 0 || run.file.source.is_none())
     };
     let run = runs.iter().position(is_empty).filter(|_| table.grouping.is_by_single_run)?;
-    Some(Finding::EmptyRun { run })
+    Some(ComparisonFinding::EmptyRun { run })
 }
 
 /// The longest of single runs, unless each had one.
-fn find_outage<'a>(HeadlineInput { table, whole_runs, .. }: HeadlineInput) -> Option<Finding<'a>> {
+fn find_outage<'a>(
+    HeadlineInput { table, whole_runs, .. }: HeadlineInput,
+) -> Option<ComparisonFinding<'a>> {
     let is_subject = Subject::of(whole_runs) == Subject::Outage;
     let affected = whole_runs.iter().filter(|run| !run.outages.is_empty()).count();
     if is_subject || !table.grouping.is_by_single_run || affected == whole_runs.len() {
@@ -50,7 +56,7 @@ fn find_outage<'a>(HeadlineInput { table, whole_runs, .. }: HeadlineInput) -> Op
     let outages =
         runs.flat_map(|(run, view)| view.outages.iter().map(move |outage| (run, *outage)));
     let (run, outage) = outages.max_by_key(|(_, outage)| outage.duration())?;
-    Some(Finding::Outage { run, outage, is_only: affected == 1 })
+    Some(ComparisonFinding::Outage { run, outage, is_only: affected == 1 })
 }
 
 /// The baseline's failures never hide those of the other runs, unless its data was wrong.

@@ -9,7 +9,7 @@ use fwit_analysis::run::view::RunView;
 use fwit_quantities::sides::Sides;
 
 use super::{CANDIDATE, ONLY_ROW, RankedFindings};
-use crate::comparison::finding::{Finding, PassTime};
+use crate::comparison::finding::{ComparisonFinding, PassTime};
 use crate::comparison::input::HeadlineInput;
 
 /// `None` for other subjects, and if the subject's own figures are unknown or have not changed.
@@ -27,7 +27,7 @@ pub(super) fn find(input: HeadlineInput<'_>) -> Option<RankedFindings<'_>> {
     Some(RankedFindings::new(verdict, ONLY_ROW, CANDIDATE).with(further))
 }
 
-fn find_outage_change(candidate: &ComparisonCell) -> Option<Finding<'_>> {
+fn find_outage_change(candidate: &ComparisonCell) -> Option<ComparisonFinding<'_>> {
     let outage = candidate.judged(&Metric::of_fault(FaultFigure::Outage))?;
     // A tail of the whole run only says whether enough requests were sent during the outage.
     let cost = Conclusion::new(&[candidate.shown_judgement()]).cost().filter(|it| {
@@ -37,11 +37,11 @@ fn find_outage_change(candidate: &ComparisonCell) -> Option<Finding<'_>> {
     // Which operations are in flight during a fault is chance.
     let mut responses = candidate.judgement.responses.iter();
     let other = responses.find(|it| it.estimate.metric.operation().is_none()).or(cost);
-    Some(Finding::OutageChange { outage, other })
+    Some(ComparisonFinding::OutageChange { outage, other })
 }
 
 /// A verdict, and what the second line adds.
-type VerdictAndDetail<'a> = (Finding<'a>, Option<Finding<'a>>);
+type VerdictAndDetail<'a> = (ComparisonFinding<'a>, Option<ComparisonFinding<'a>>);
 
 struct Passes<'a> {
     flow: String,
@@ -97,9 +97,12 @@ impl<'a> Passes<'a> {
         let steps = flows.filter(|it| it.name == self.flow).flat_map(|flow| &flow.steps);
         let mut failing = steps.filter(|step| step.failed > 0);
         let step = failing.clone().max_by_key(|step| step.failed).map(|step| {
-            Finding::FailingStep { op: &step.op, is_only: failing.all(|it| it.op == step.op) }
+            ComparisonFinding::FailingStep {
+                op: &step.op,
+                is_only: failing.all(|it| it.op == step.op),
+            }
         });
-        Some((Finding::FailedPasses(passes), step))
+        Some((ComparisonFinding::FailedPasses(passes), step))
     }
 
     /// `None` unless the whole pass has become faster or slower.
@@ -128,9 +131,9 @@ impl<'a> Passes<'a> {
         };
         let are_others_known = step.is_some() && others.iter().all(|it| it.verdict.is_comparable());
         let further = match changed.is_empty() {
-            true => are_others_known.then_some(Finding::NoOtherStep),
-            false => Some(Finding::FurtherChanges(changed)),
+            true => are_others_known.then_some(ComparisonFinding::NoOtherStep),
+            false => Some(ComparisonFinding::FurtherChanges(changed)),
         };
-        Some((Finding::PassTime(time), further))
+        Some((ComparisonFinding::PassTime(time), further))
     }
 }

@@ -5,13 +5,13 @@ use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::{Conclusion, JudgedMetric, Outcome, Statistic};
 
 use super::{BASELINE, row_of};
-use crate::comparison::finding::{ChangeInRows, Contrary, Extent, Finding};
+use crate::comparison::finding::{ChangeInRows, ComparisonFinding, Contrary, Extent};
 
 pub(super) fn find_change<'a>(
     table: &Comparison,
     group: usize,
     conclusion: Conclusion<'a>,
-) -> Vec<Finding<'a>> {
+) -> Vec<ComparisonFinding<'a>> {
     let Conclusion::Changed { first, second } = conclusion else {
         return vec![find_lack_of_change(table, group, conclusion)];
     };
@@ -27,25 +27,25 @@ pub(super) fn find_change<'a>(
     // A spread has no size, so the second line would add nothing to the first.
     let further =
         second.filter(|it| contrary.is_none() || it.estimate.metric.statistic != Statistic::Spread);
-    let verdict = Finding::ChangeInSweep { group, change: in_rows(first), contrary };
-    [verdict].into_iter().chain(further.map(in_rows).map(Finding::AlsoInSweep)).collect()
+    let verdict = ComparisonFinding::ChangeInSweep { group, change: in_rows(first), contrary };
+    [verdict].into_iter().chain(further.map(in_rows).map(ComparisonFinding::AlsoInSweep)).collect()
 }
 
 fn find_lack_of_change<'a>(
     table: &Comparison,
     group: usize,
     conclusion: Conclusion<'a>,
-) -> Finding<'a> {
+) -> ComparisonFinding<'a> {
     match conclusion {
         Conclusion::Equivalent | Conclusion::PartlyEquivalent(_) | Conclusion::Undecided
             if table.grouping.names.len() > 2 =>
         {
-            Finding::NoDifference(Conclusion::Undecided)
+            ComparisonFinding::NoDifference(Conclusion::Undecided)
         }
-        Conclusion::NoValues => Finding::NeverAtSameLoad { group },
+        Conclusion::NoValues => ComparisonFinding::NeverAtSameLoad { group },
         _ => {
             let row = conclusion.findings().next().and_then(|it| row_of(table, group, it));
-            Finding::Change { group, row, conclusion }
+            ComparisonFinding::Change { group, row, conclusion }
         }
     }
 }

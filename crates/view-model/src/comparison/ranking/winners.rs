@@ -7,7 +7,7 @@ use fwit_analysis::judgement::{
 };
 
 use super::{BASELINE, ONLY_ROW, RankedFindings, find_other_load};
-use crate::comparison::finding::{Finding, StaleShare, Winners};
+use crate::comparison::finding::{ComparisonFinding, StaleShare, Winners};
 use crate::comparison::input::HeadlineInput;
 use crate::run::read_routing::StaleReads;
 
@@ -86,11 +86,16 @@ impl<'a> RankedRow<'a, '_> {
             gains.extend(conclusion.findings().filter(is_named).cloned());
             gains.extend(self.judgement_of(group).possible_broad_cost().cloned());
         }
-        let worst =
-            self.worst_against_baseline().map(|(group, cost)| Finding::Worst { group, cost });
-        RankedFindings::new(Finding::Best(Winners { gains, ..self.winners() }), self.row, group)
-            .with(self.next_besides(BASELINE))
-            .with(worst)
+        let worst = self
+            .worst_against_baseline()
+            .map(|(group, cost)| ComparisonFinding::Worst { group, cost });
+        RankedFindings::new(
+            ComparisonFinding::Best(Winners { gains, ..self.winners() }),
+            self.row,
+            group,
+        )
+        .with(self.next_besides(BASELINE))
+        .with(worst)
     }
 
     /// The baseline has no gains of its own, so the largest cost of another group stands for them.
@@ -99,7 +104,7 @@ impl<'a> RankedRow<'a, '_> {
         let (group, cost) = self.worst_against_baseline().or(of_next)?;
         let winners = Winners { behind: Some((group, cost.clone())), ..self.winners() };
         Some(
-            RankedFindings::new(Finding::Best(winners), self.row, group)
+            RankedFindings::new(ComparisonFinding::Best(winners), self.row, group)
                 .with(self.next_besides(group)),
         )
     }
@@ -107,23 +112,27 @@ impl<'a> RankedRow<'a, '_> {
     fn for_trade_off(&self, advantages: &[Advantage; 2]) -> RankedFindings<'a> {
         let [first, second] = advantages;
         let group = if first.variant == BASELINE { second.variant } else { first.variant };
-        let details = advantages.clone().map(|advantage| Finding::Advantage {
+        let details = advantages.clone().map(|advantage| ComparisonFinding::Advantage {
             stale: self.most_stale_of(&[advantage.over]),
             advantage,
         });
         RankedFindings {
             figures: self.conclusion_of(group).findings().cloned().collect(),
-            ..RankedFindings::new(Finding::NoneBest(advantages.clone()), self.row, group)
+            ..RankedFindings::new(ComparisonFinding::NoneBest(advantages.clone()), self.row, group)
                 .with(details)
         }
     }
 
     /// `None` if the next group is the `named` one.
-    fn next_besides(&self, named: usize) -> Option<Finding<'a>> {
+    fn next_besides(&self, named: usize) -> Option<ComparisonFinding<'a>> {
         if self.standings.best().len() > 1 {
-            return Some(Finding::Tie);
+            return Some(ComparisonFinding::Tie);
         }
-        self.standings.lead_over_next().filter(|it| it.over != named).cloned().map(Finding::Next)
+        self.standings
+            .lead_over_next()
+            .filter(|it| it.over != named)
+            .cloned()
+            .map(ComparisonFinding::Next)
     }
 
     /// Of the groups that have a cost and are not best: the one with most failures, or else the last
@@ -160,12 +169,15 @@ fn find_in_sweep<'a>(
 
     main.stale = ranked_row(row).most_stale_of(&main.groups);
     main.gains.clone_from(&figures);
-    let changes =
-        (!figures.is_empty()).then_some(Finding::ChangesInRow { row, group, changes: figures });
-    let ranked = RankedFindings::new(Finding::Best(main), row, group).with(changes);
+    let changes = (!figures.is_empty()).then_some(ComparisonFinding::ChangesInRow {
+        row,
+        group,
+        changes: figures,
+    });
+    let ranked = RankedFindings::new(ComparisonFinding::Best(main), row, group).with(changes);
     Some(match outcomes.len() > MAX_FURTHER_OUTCOMES {
-        true => ranked.with([Finding::WinnerVaries]),
-        false => ranked.with(outcomes.into_iter().map(Finding::Best)),
+        true => ranked.with([ComparisonFinding::WinnerVaries]),
+        false => ranked.with(outcomes.into_iter().map(ComparisonFinding::Best)),
     })
 }
 

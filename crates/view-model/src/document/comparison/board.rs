@@ -82,7 +82,7 @@ fn dots_chart(compared: &Compared, metric: &Metric) -> Option<ChartWithNote> {
 }
 
 fn time_column(compared: &Compared, charts: &TimeCharts, metric: &Metric) -> BoardColumn {
-    let judged = compared.figures.judged(ONLY_ROW, compared.answer.group, metric);
+    let judged = compared.figures.judged(ONLY_ROW, compared.focus.group, metric);
     let explorer = explorer_of(charts, metric).map(|explorer| explorer.judged_as(judged));
     let tiles = vec![metric_tile(compared, metric)];
     BoardColumn::new(tiles, ChartSync::Time, time_chart(charts, metric)).with_explorer(explorer)
@@ -120,18 +120,18 @@ fn groups_column(compared: &Compared, charted: &ChartedGroups, metric: &Metric) 
 /// group that has most.
 fn metric_tile(compared: &Compared, metric: &Metric) -> MetricTile {
     let figures = &compared.figures;
-    let row = compared.answer.row;
+    let row = compared.focus.row;
     let names = &compared.grouping().names;
     let errors_of = |group: &usize| figures.value(row, *group, metric).typical.unwrap_or_default();
     let group = match compared.shape {
         Shape::Ranking if metric.counts_failures() => (1..names.len())
             .max_by(|a, b| errors_of(a).total_cmp(&errors_of(b)))
             .unwrap_or_default(),
-        _ => compared.answer.group,
+        _ => compared.focus.group,
     };
     let mut tile =
         named_tile(figures.tile(row, group, metric), &compared.subject, &compared.labels, metric);
-    if let Some(named) = compared.answer.findings.iter().find(|it| it.estimate.metric == *metric) {
+    if let Some(named) = compared.focus.figures.iter().find(|it| it.estimate.metric == *metric) {
         tile.change.get_or_insert_with(|| ChangeDescription::new(named).tone_and_text());
     }
     if metric.counts_failures() && group == BASELINE && errors_of(&BASELINE) > 0.0 {
@@ -180,7 +180,7 @@ fn group_bar(compared: &Compared, row: usize, group: usize, metric: &Metric) -> 
         BarStyle::Solid
     } else if has_more_failures {
         BarStyle::Hatched
-    } else if shares_color && group != compared.answer.group {
+    } else if shares_color && group != compared.focus.group {
         BarStyle::Pale
     } else {
         BarStyle::Solid

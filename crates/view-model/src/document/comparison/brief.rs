@@ -371,10 +371,10 @@ pub(super) fn ranked_groups(compared: &Compared, row: usize) -> Vec<usize> {
         return in_time_order;
     }
     let is_of_focus = |metric: &&Metric| {
-        let judged = figures.judged(row, compared.answer.group, metric);
+        let judged = figures.judged(row, compared.focus.group, metric);
         !metric.counts_failures()
             && metric.clients.is_none()
-            && judged.is_some_and(|judged| compared.answer.findings.contains(judged))
+            && judged.is_some_and(|judged| compared.focus.figures.contains(judged))
     };
     let metric = compared.named_metrics().find(is_of_focus).unwrap_or(&compared.board_metrics[0]);
     let cost = |group: usize| {
@@ -382,7 +382,7 @@ pub(super) fn ranked_groups(compared: &Compared, row: usize) -> Vec<usize> {
         value.map_or(f64::INFINITY, |value| if metric.is_higher_better() { -value } else { value })
     };
     // The groups that the headline calls best may not lead in this one metric.
-    let best = compared.answer.standings.get(row).map_or(&[][..], Standings::best);
+    let best = compared.focus.standings.get(row).map_or(&[][..], Standings::best);
     let class = |group: usize| (!best.contains(&group), !figures.is_ranked(row, group));
     groups.sort_by(|a, b| class(*a).cmp(&class(*b)).then(cost(*a).total_cmp(&cost(*b))));
     groups

@@ -371,7 +371,7 @@ fn sweep_headers(compared: &Compared, metrics: &[Metric]) -> Vec<ColumnHeader> {
 
 fn sweep_line(compared: &Compared, row: usize, metrics: &[Metric]) -> Vec<TableCell> {
     let of_grouping = &compared.grouping().rows[row];
-    let is_focused = row == compared.answer.row;
+    let is_focused = row == compared.focus.row;
     let mut cells = vec![row_heading(compared, row, &of_grouping.label, is_focused)];
     for metric in metrics {
         cells.extend(side_by_side_cells(&compared.figures, row, metric));
@@ -426,7 +426,7 @@ fn group_line(compared: &Compared, row: usize, group: usize, metrics: &[Metric])
     let figures = &compared.figures;
     let grouping = compared.grouping();
     let name = line_name(&grouping.rows[row].label, &grouping.names[group]);
-    let is_focused = row == compared.answer.row && group == compared.answer.group;
+    let is_focused = row == compared.focus.row && group == compared.focus.group;
     let is_baseline = group == BASELINE && grouping.names.len() > 1;
 
     let mut cells = vec![row_heading(compared, row, &name, is_focused)];

@@ -15,9 +15,9 @@ use crate::tone::ColorTone;
 
 /// `None` unless some group leads somewhere, and the window has room for all groups.
 pub(super) fn winners_table(compared: &Compared) -> Option<DocumentTable> {
-    let Compared { figures, answer, board_metrics, .. } = compared;
+    let Compared { figures, focus, board_metrics, .. } = compared;
     if compared.shape != Shape::Sweep
-        || answer.standings.is_empty()
+        || focus.standings.is_empty()
         || figures.styles.len() > MAX_NAMED_GROUPS
     {
         return None;
@@ -43,7 +43,7 @@ pub(super) fn winners_table(compared: &Compared) -> Option<DocumentTable> {
 
     let line = |(row, standings): (usize, &Standings)| {
         let of_grouping = &compared.grouping().rows[row];
-        let mut cells = vec![row_heading(compared, row, &of_grouping.label, row == answer.row)];
+        let mut cells = vec![row_heading(compared, row, &of_grouping.label, row == focus.row)];
         for (group, runs) in of_grouping.runs.iter().enumerate() {
             let tone = if standings.best() == [group] { ColorTone::Good } else { ColorTone::Plain };
             cells.extend(
@@ -58,7 +58,7 @@ pub(super) fn winners_table(compared: &Compared) -> Option<DocumentTable> {
         ]);
         cells
     };
-    let lines = answer.standings.iter().enumerate().map(line).collect();
+    let lines = focus.standings.iter().enumerate().map(line).collect();
     Some(DocumentTable::new("By load", headers, lines).without_empty_columns())
 }
 

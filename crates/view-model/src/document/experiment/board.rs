@@ -13,11 +13,11 @@ use super::ONLY_ROW;
 use crate::charts::value_axis::{extent_of, latency_axis};
 use crate::charts::{ChartWithNote, OptionalChart};
 use crate::comparison::figures::{Figures, error_metric};
-use crate::comparison::headline::ComparisonAnswer;
 use crate::document::chart_blocks::TAB_CHART_HEIGHT;
 use crate::document::comparison::subject::{board_metrics, named_tile};
 use crate::document::{Block, BoardColumn, ChartSync, charts_block};
 use crate::experiment::{pairs_chart, variant_runs};
+use crate::findings::Focus;
 use crate::run::endpoints::EndpointLabels;
 
 const MAX_METRIC_COLUMNS: usize = 3;
@@ -25,13 +25,13 @@ const MAX_METRIC_COLUMNS: usize = 3;
 pub(super) fn experiment_board(
     view: &ExperimentView,
     figures: &Figures,
-    answer: &ComparisonAnswer,
+    focus: &Focus,
     percentile: Percentile,
 ) -> Vec<BoardColumn> {
-    let Some(variant) = shown_variant(view, answer) else { return Vec::new() };
+    let Some(variant) = shown_variant(view, focus) else { return Vec::new() };
     let runs = variant_runs(view);
     let subject = Subject::of(&runs);
-    let mut metrics = board_metrics(&subject, &runs, figures, &answer.findings).unwrap_or_default();
+    let mut metrics = board_metrics(&subject, &runs, figures, &focus.figures).unwrap_or_default();
     metrics.retain(|metric| metric.is_latency());
     let is_known = |metric: &Metric| figures.has_value(ONLY_ROW, variant, metric);
     if metrics.first().is_some_and(is_known) {
@@ -139,10 +139,10 @@ fn shown_metrics(
 
 /// The index of the variant that the headline names, or else of the first with the largest
 /// difference that matters.
-pub(super) fn shown_variant(view: &ExperimentView, answer: &ComparisonAnswer) -> Option<usize> {
+pub(super) fn shown_variant(view: &ExperimentView, focus: &Focus) -> Option<usize> {
     let largest = |it: &JudgedVariant| it.primaries.iter().map(relevance).fold(0.0, f64::max);
     let variants = view.judged.variants.iter().enumerate().rev();
     let (index, _) = variants.max_by(|(_, a), (_, b)| largest(a).total_cmp(&largest(b)))?;
-    let is_named = answer.group > 0 && !answer.findings.is_empty();
-    Some(if is_named { answer.group } else { index + 1 })
+    let is_named = focus.group > 0 && !focus.figures.is_empty();
+    Some(if is_named { focus.group } else { index + 1 })
 }

@@ -6,15 +6,17 @@ use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Percentile, RunView};
 use fwit_chart::figure::ChartError;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
-use super::{LiveInput, charted_kinds, format_median_ms, leads_with_cluster, longest_outage};
+use super::{LiveInput, leads_with_cluster};
 use crate::charts::live::{LiveCharts, PreviousRun};
 use crate::charts::timeline_marks::TimelineMarks;
 use crate::charts::{ChartWithNote, OptionalChart};
 use crate::document::block::kind_heading;
 use crate::document::run::tiles::{errors_tile, percentile_tile};
 use crate::document::{BoardColumn, ChartSync, MetricTile, traffic};
+use crate::findings::live::{longest_outage, medians_us};
 use crate::number_format::{format_integer, format_ms};
 use crate::run::endpoints::EndpointLabels;
+use crate::wording::live::format_medians;
 
 pub(super) fn live_board(input: LiveInput) -> Vec<BoardColumn> {
     let run = &input.live.view;
@@ -78,9 +80,11 @@ impl LiveBoard<'_> {
 
     fn latency_columns(&self) -> Vec<BoardColumn> {
         let mut columns = Vec::new();
-        for kind in charted_kinds(self.input) {
+        for kind in self.input.live_run().shown_kinds() {
             let name = kind.map_or("Latency", kind_heading);
-            let median = self.tile(name, "p50 so far", "ms", &|run| format_median_ms(run, kind));
+            let median = self.tile(name, "p50 so far", "ms", &|run| {
+                Some(format_medians(&medians_us(run, kind)?))
+            });
             columns.push(self.column(vec![median], self.charts.latency(kind), String::new()));
         }
         // One slow endpoint hardly moves the median of all.

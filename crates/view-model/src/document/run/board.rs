@@ -21,8 +21,8 @@ use crate::latency_format::{format_max, format_mean};
 use crate::number_format::{format_count_with_noun, format_integer};
 use crate::run::latency_choice::{best_tail, has_reads_and_writes};
 use crate::run::nodes::{NodeStatusList, list_node_statuses};
+use crate::run::ranking::has_distant_leader;
 use crate::run::table_cells::latency_table_cell;
-use crate::run::verdict::run_verdict;
 use crate::tone::ColorTone;
 
 pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
@@ -123,7 +123,7 @@ fn flow_board(shown: &ShownRun, charts: &TimeCharts) -> Option<Vec<BoardColumn>>
 /// If the distance to the leader explains the latency.
 fn round_trip_band(shown: &ShownRun) -> Option<Level> {
     let leader = shown.whole.file.nodes.iter().find(|node| node.leads == Some(true))?;
-    let rtt_us = leader.rtt_us.filter(|_| run_verdict(shown.selected).has_distant_leader)?;
+    let rtt_us = leader.rtt_us.filter(|_| has_distant_leader(shown.selected))?;
     Some(Level {
         value: rtt_us as f64,
         label: format!("round trip to the leader, {}", Micros(rtt_us)),

@@ -1,12 +1,10 @@
 //! Shows a run's figures before, during and after a fault.
 
-use fwit_analysis::judgement::phases::compare_phases;
 use fwit_analysis::judgement::{Basis, JudgedMetric, Metric, Scope, Statistic};
 use fwit_analysis::run::fault_phases::{FaultPhases, Phase};
-use fwit_analysis::run::view::{Measure, Outage, RunView};
+use fwit_analysis::run::view::{Measure, Outage};
 use fwit_chart::number::format_time_range;
 use fwit_quantities::ratio::format_ratio_short;
-use fwit_quantities::sides::Sides;
 use fwit_quantities::units::format_three_significant_digits;
 
 use super::ShownRun;
@@ -17,11 +15,9 @@ use crate::document::block::kind_heading;
 use crate::document::{
     Block, ColumnHeader, DocumentTable, MetricTile, TableCell, number_column, text_column,
 };
-use crate::filter_names::OPERATION_KINDS;
 use crate::number_format::format_elapsed;
 use crate::page::view_state::percentile_label;
-use crate::run::faults::find_worst_fault;
-use crate::run::latency_choice::has_reads_and_writes;
+use crate::run::lasting_change::{lasting_change, latencies_of_phases};
 use crate::tone::ColorTone;
 
 fn name_of(fault: &FaultPhases) -> String {
@@ -166,41 +162,18 @@ pub(super) fn phase_blocks(shown: &ShownRun, includes_others: bool) -> Vec<Block
     vec![phases_table(shown, fault), others]
 }
 
-/// From before a fault to after it.
-fn lasting_change(fault: &FaultPhases, metric: &Metric, measure: Measure) -> Option<JudgedMetric> {
-    compare_phases(metric, measure, Sides::new(fault.before.as_ref()?, fault.after.as_ref()?))
-}
-
 pub(super) fn tone_of_change(judged: &JudgedMetric) -> ColorTone {
     if judged.estimate.looks_better() { ColorTone::Good } else { ColorTone::Bad }
 }
 
-/// The largest clear change of a latency that remains after the headline's fault.
-pub(super) fn find_lasting_change(shown: &ShownRun) -> Option<JudgedMetric> {
-    let fault = shown.selected.faults.get(shown_fault(shown.whole, None))?;
-    let measure = time_series_measure(shown.measure);
-    let metrics = latency_metrics(shown).into_iter();
-    let changes = metrics.filter_map(|(_, metric)| lasting_change(fault, &metric, measure));
-    let size = |judged: &JudgedMetric| judged.estimate.ratio.ln().abs();
-    changes.filter(|it| it.verdict.is_change()).max_by(|a, b| size(a).total_cmp(&size(b)))
-}
-
-/// The index of the chosen fault, or else of the one that the headline is about.
-pub(super) fn shown_fault(whole: &RunView, chosen: Option<usize>) -> usize {
-    let worst = || {
-        let at_s = find_worst_fault(whole)?.at_s;
-        whole.faults.iter().rposition(|fault| fault.at_s <= at_s)
-    };
-    chosen.filter(|index| *index < whole.faults.len()).or_else(worst).unwrap_or_default()
-}
-
-/// Reads and writes, or all operations.
+/// Each with its heading.
 fn latency_metrics(shown: &ShownRun) -> Vec<(&'static str, Metric)> {
-    let metric = |scope| Metric::new(shown.percentile.statistic(), scope);
-    if !has_reads_and_writes(shown.whole, shown.measure) {
-        return vec![("Latency", metric(Scope::All))];
-    }
-    OPERATION_KINDS.map(|(kind, _)| (kind_heading(kind), metric(Scope::Kind(kind)))).into()
+    let with_heading = |metric: Metric| match metric.scope {
+        Scope::Kind(kind) => (kind_heading(kind), metric),
+        _ => ("Latency", metric),
+    };
+    let metrics = latencies_of_phases(shown.whole, shown.measure, shown.percentile);
+    metrics.into_iter().map(with_heading).collect()
 }
 
 #[cfg(test)]

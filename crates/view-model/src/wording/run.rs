@@ -1,4 +1,4 @@
-//! Turns a finding of a run into a sentence. Nothing is decided here.
+//! Words the findings of a run.
 
 use fwit_analysis::checks::{CheckKind, CheckStatus};
 use fwit_analysis::judgement::Scope;
@@ -15,36 +15,24 @@ use fwit_analysis::run::view::{
 use fwit_quantities::units::{Micros, capitalize};
 use fwit_run_file::faults::FaultResult;
 use fwit_run_file::flows::FlowStepResult;
-use fwit_run_file::text_format::join_sentences;
 
-use super::capacity::{capacity_headline, capacity_reason};
-use super::duration_format::{format_approximate_duration, format_gap_length};
-use super::endpoints::EndpointLabels;
-use super::errors::quote_error;
-use super::finding::{FaultEffect, KindMedians, RunFinding, Speed};
-use super::nodes::{Slowness, describe_election_outcome};
-use super::stages::{describe_recovery, describe_slowdown};
-use super::verification::describe_contradiction;
 use crate::latency_format::percentile_cell;
 use crate::number_format::{
     format_count_with_noun, format_elapsed, format_integer, format_ms, format_percent,
 };
+use crate::run::capacity::{capacity_headline, capacity_reason};
+use crate::run::duration_format::{format_approximate_duration, format_gap_length};
+use crate::run::endpoints::EndpointLabels;
+use crate::run::errors::quote_error;
+use crate::run::finding::{FaultEffect, KindMedians, RunFinding, Speed};
+use crate::run::nodes::{Slowness, describe_election_outcome};
+use crate::run::stages::{describe_recovery, describe_slowdown};
+use crate::run::verification::describe_contradiction;
 
-/// On one line. `None` if there is nothing to say.
-pub(crate) fn describe_run_findings<'f, 'a: 'f>(
-    run: &RunView,
-    findings: impl IntoIterator<Item = &'f RunFinding<'a>>,
-) -> Option<String> {
-    join_sentences(findings.into_iter().filter_map(|finding| describe_finding(run, finding)))
-}
-
-pub(crate) fn describe_finding(run: &RunView, finding: &RunFinding) -> Option<String> {
+pub(super) fn describe(run: &RunView, finding: &RunFinding) -> Option<String> {
     Some(match finding {
         RunFinding::Serious(failure) => failure.headline(),
-        RunFinding::Contradiction => {
-            let history = run.file.verification.as_ref()?.linearizable.as_ref()?;
-            describe_contradiction(history.contradictions.first()?)
-        }
+        RunFinding::Contradiction(first) => describe_contradiction(first),
         RunFinding::Check(problem) => problem.describe(),
         RunFinding::DetailOfCheck(check) => match check.kind {
             CheckKind::Threshold => format!("Measured: {}.", check.detail),
@@ -248,7 +236,7 @@ fn describe_kind(run: &RunView, medians: &KindMedians) -> Option<String> {
     }
 }
 
-pub(crate) fn describe_added_delay(generator: LoadGenerator, delay_us: f64) -> String {
+pub(super) fn describe_added_delay(generator: LoadGenerator, delay_us: f64) -> String {
     let subject =
         if generator == LoadGenerator::Browser { "the browser" } else { "the load generator" };
     format!("{subject} added up to {} ms", format_ms(delay_us))

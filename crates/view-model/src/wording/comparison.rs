@@ -1,13 +1,8 @@
-//! Turns a finding into a sentence. Nothing is decided here.
+//! Words the findings of a comparison.
 
 use fwit_analysis::experiment::OverallVerdict;
+use fwit_analysis::grouping::ListReason;
 use fwit_analysis::grouping::labels::capitalize_generated;
-use fwit_analysis::grouping::{Grouping, ListReason};
-use fwit_analysis::judgement::caveat::Caveats;
-use fwit_analysis::judgement::sentence::{
-    describe_conclusion, describe_open_figures, describe_scope, describe_too_few_pairs,
-    describe_variant, mark_unconfirmed,
-};
 use fwit_analysis::judgement::series::{JudgedStep, MIN_SERIES_LENGTH};
 use fwit_analysis::judgement::standings::Advantage;
 use fwit_analysis::judgement::trade_off::{describe_clauses, plural_of};
@@ -20,14 +15,18 @@ use fwit_plan::plan::ReadRouting;
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
-use super::change::{format_number, format_value};
-use super::changes::SideEffect;
-use super::finding::{
-    ChangeInRows, Contrary, Extent, Finding, Level, PassTime, StaleShare, Winners,
+use super::conclusion::{
+    describe_conclusion, describe_open_figures, describe_scope, describe_too_few_pairs,
+    describe_variant, mark_unconfirmed,
+};
+use super::{MISSING_LEADER_NOTE, Names};
+use crate::comparison::change::{format_number, format_value};
+use crate::comparison::changes::{SideEffect, describe_changes};
+use crate::comparison::finding::{
+    ChangeInRows, ComparisonFinding, Contrary, Extent, Level, PassTime, StaleShare, Winners,
 };
 use crate::library::trend::{PlanChange, summarize_changes};
 use crate::number_format::{format_count_with_noun, format_percent, join_some_with_and};
-use crate::run::stickiness::MISSING_LEADER_NOTE;
 
 const BASELINE: usize = 0;
 const CANDIDATE: usize = 1;
@@ -35,24 +34,16 @@ const CANDIDATE: usize = 1;
 const MAX_NAMED: usize = 3;
 const MAX_NAMED_OPERATIONS: usize = 4;
 
-/// What the indexes of findings stand for.
-#[derive(Clone, Copy)]
-pub(super) struct Names<'a> {
-    pub grouping: &'a Grouping,
-    pub runs: &'a [String],
-    pub caveats: &'a Caveats,
-    /// Whether a caveat beside the sentences takes the place of “(unconfirmed)”.
-    pub omits_mark: bool,
-}
-
 /// `None` if it adds nothing.
-pub(super) fn describe_finding(finding: &Finding, names: Names) -> Option<String> {
+pub(super) fn describe(finding: &ComparisonFinding, names: Names) -> Option<String> {
     let of_candidate = |clauses: String| format!("{}: {clauses}.", names.capitalized(CANDIDATE));
     let sentence = match finding {
-        Finding::EndedEarly(problem) => condense_problem(problem),
-        Finding::EmptyRun { run } => format!("“{}” has no requests to compare.", names.runs[*run]),
-        Finding::Check(problem) => problem.describe(),
-        Finding::Outage { run, outage, is_only } => {
+        ComparisonFinding::EndedEarly(problem) => condense_problem(problem),
+        ComparisonFinding::EmptyRun { run } => {
+            format!("“{}” has no requests to compare.", names.runs[*run])
+        }
+        ComparisonFinding::Check(problem) => problem.describe(),
+        ComparisonFinding::Outage { run, outage, is_only } => {
             format!(
                 "{}“{}” had {} of {}.",
                 if *is_only { "Only " } else { "" },
@@ -61,49 +52,51 @@ pub(super) fn describe_finding(finding: &Finding, names: Names) -> Option<String
                 outage.describe_duration()
             )
         }
-        Finding::FailedChecks { failed, runs, in_latest } => {
+        ComparisonFinding::FailedChecks { failed, runs, in_latest } => {
             let runs = format_count_with_noun(*runs as u64, "run");
             match in_latest {
                 true => format!("Failed: a check in {failed} of {runs}."),
                 false => format!("A check failed in {failed} of {runs}, but not in the latest."),
             }
         }
-        Finding::RequestsFailed { row, share } => {
+        ComparisonFinding::RequestsFailed { row, share } => {
             format!("{} of the requests failed{}.", format_percent(*share), names.at_row(*row))
         }
 
-        Finding::Change { group, row, conclusion } => {
+        ComparisonFinding::Change { group, row, conclusion } => {
             names.describe_change(*group, *row, *conclusion)
         }
-        Finding::NoDifference(conclusion) => names.describe_no_difference(*conclusion),
-        Finding::NeverAtSameLoad { group } => {
+        ComparisonFinding::NoDifference(conclusion) => names.describe_no_difference(*conclusion),
+        ComparisonFinding::NeverAtSameLoad { group } => {
             format!(
                 "{} and {} were never measured at the same load.",
                 names.capitalized(BASELINE),
                 names.group(*group)
             )
         }
-        Finding::ChangeInSweep { group, change, contrary } => {
+        ComparisonFinding::ChangeInSweep { group, change, contrary } => {
             names.describe_change_in_sweep(*group, change, contrary.as_ref())
         }
-        Finding::Best(winners) => names.describe_winners(winners),
-        Finding::NoneBest(advantages) => names.describe_none_best(advantages),
-        Finding::GroupsOfClients { group, trade_off } => trade_off.describe(names.group(*group)),
-        Finding::OutageChange { outage, other } => {
+        ComparisonFinding::Best(winners) => names.describe_winners(winners),
+        ComparisonFinding::NoneBest(advantages) => names.describe_none_best(advantages),
+        ComparisonFinding::GroupsOfClients { group, trade_off } => {
+            trade_off.describe(names.group(*group))
+        }
+        ComparisonFinding::OutageChange { outage, other } => {
             of_candidate(describe_outage_change(outage, *other))
         }
-        Finding::FailedPasses(passes) => {
+        ComparisonFinding::FailedPasses(passes) => {
             let Sides { baseline: before, candidate: after } =
                 passes.estimate.values.map(format_percent);
             of_candidate(format!("{after} of the passes fail instead of {before}"))
         }
-        Finding::PassTime(time) => of_candidate(describe_pass_time(time)),
-        Finding::Step { step, run, lasts } => describe_step(step, run, *lasts),
-        Finding::LatestRunIsBack(metric, value) => {
+        ComparisonFinding::PassTime(time) => of_candidate(describe_pass_time(time)),
+        ComparisonFinding::Step { step, run, lasts } => describe_step(step, run, *lasts),
+        ComparisonFinding::LatestRunIsBack(metric, value) => {
             format!("The latest run is back: {} {}.", metric.name, format_value(metric, *value))
         }
-        Finding::NoStep { examined, runs } => describe_lack_of_steps(*examined, *runs),
-        Finding::HighestRate { group, rate } => {
+        ComparisonFinding::NoStep { examined, runs } => describe_lack_of_steps(*examined, *runs),
+        ComparisonFinding::HighestRate { group, rate } => {
             format!(
                 "{} has the highest {}: {}.",
                 names.group(*group),
@@ -111,28 +104,32 @@ pub(super) fn describe_finding(finding: &Finding, names: Names) -> Option<String
                 rate.describe()
             )
         }
-        Finding::Peak { rate, latency, may_rise } => {
+        ComparisonFinding::Peak { rate, latency, may_rise } => {
             names.describe_peak(rate, latency.as_ref(), *may_rise)
         }
-        Finding::Range(ends) => {
+        ComparisonFinding::Range(ends) => {
             let [lowest, highest] =
                 ends.each_ref().map(|it| format!("{} ({})", it.describe(), names.row(it.row)));
             format!("{} ranges from {lowest} to {highest}.", capitalize(&ends[0].metric.name))
         }
-        Finding::NoValues => "There are no values to compare.".into(),
-        Finding::Listed(reason) => describe_list(*reason, names.runs.len()),
-        Finding::TooFewPairs { finished, needed } => describe_too_few_pairs(*finished, *needed),
-        Finding::CandidateFails(detail) => {
+        ComparisonFinding::NoValues => "There are no values to compare.".into(),
+        ComparisonFinding::Listed(reason) => describe_list(*reason, names.runs.len()),
+        ComparisonFinding::TooFewPairs { finished, needed } => {
+            describe_too_few_pairs(*finished, *needed)
+        }
+        ComparisonFinding::CandidateFails(detail) => {
             format!("{} is worse: {detail}.", names.group(CANDIDATE))
         }
-        Finding::UselessNumbers => "Not checked: the numbers can't show a difference.".into(),
-        Finding::VerdictsByValue(verdicts) => describe_verdicts(names.runs, verdicts),
+        ComparisonFinding::UselessNumbers => {
+            "Not checked: the numbers can't show a difference.".into()
+        }
+        ComparisonFinding::VerdictsByValue(verdicts) => describe_verdicts(names.runs, verdicts),
 
-        Finding::ReplacedRead(planned, sent) => {
+        ComparisonFinding::ReplacedRead(planned, sent) => {
             format!("The reads differ too: one side sent “{sent}” instead of “{planned}”.")
         }
-        Finding::OtherMix => "The mix of operations differs too.".into(),
-        Finding::SaturatedLeader { rate_per_s, is_routing_compared } => {
+        ComparisonFinding::OtherMix => "The mix of operations differs too.".into(),
+        ComparisonFinding::SaturatedLeader { rate_per_s, is_routing_compared } => {
             let consequence = match is_routing_compared {
                 true => "the fewer reads it serves, the shorter its queue",
                 false => "more clients there only wait longer",
@@ -140,94 +137,96 @@ pub(super) fn describe_finding(finding: &Finding, names: Names) -> Option<String
             let rate = format_three_significant_digits(*rate_per_s);
             format!("The leader is saturated at {rate} requests/s, so {consequence}.")
         }
-        Finding::SlowClients(run, cause) => cause.describe(run),
-        Finding::PlanChange(PlanChange { changes, is_earlier }) => {
+        ComparisonFinding::SlowClients(run, cause) => cause.describe(run),
+        ComparisonFinding::PlanChange(PlanChange { changes, is_earlier }) => {
             let time = if *is_earlier { "before that" } else { "there" };
             format!("The plan changed {time} ({}).", summarize_changes(changes))
         }
-        Finding::LeaderNotAmongNodes => MISSING_LEADER_NOTE.into(),
-        Finding::NothingRedirected => "Nothing redirected, so stickiness had no effect.".into(),
-        Finding::ClientGroups { group, is_of_one_repeat, figures } => {
+        ComparisonFinding::LeaderNotAmongNodes => MISSING_LEADER_NOTE.into(),
+        ComparisonFinding::NothingRedirected => {
+            "Nothing redirected, so stickiness had no effect.".into()
+        }
+        ComparisonFinding::ClientGroups { group, is_of_one_repeat, figures } => {
             let scope = if *is_of_one_repeat { "one run of " } else { "" };
             format!("In {scope}“{}”, {}.", names.group(*group), figures.describe())
         }
-        Finding::FurtherClauses(clauses) => capitalize(&describe_clauses(clauses)) + ".",
-        Finding::NobodyIsFaster(scope) => {
+        ComparisonFinding::FurtherClauses(clauses) => capitalize(&describe_clauses(clauses)) + ".",
+        ComparisonFinding::NobodyIsFaster(scope) => {
             format!("More even, but no client's {} are faster.", plural_of(scope))
         }
-        Finding::AlsoInSweep(ChangeInRows { judged, extent }) => {
+        ComparisonFinding::AlsoInSweep(ChangeInRows { judged, extent }) => {
             let change = judged.describe(qualifier_of(extent));
             format!("Also: {change}{}.", names.describe_extent(extent))
         }
-        Finding::ChangesInRow { row, group, changes } => {
+        ComparisonFinding::ChangesInRow { row, group, changes } => {
             let [baseline, name] = [BASELINE, *group].map(|group| names.group(group));
-            format!(
-                "At {}, {name} against {baseline}: {}.",
-                names.row(*row),
-                describe_changes(changes)
-            )
+            format!("At {}, {name} against {baseline}: {}.", names.row(*row), list_changes(changes))
         }
-        Finding::WinnerVaries => "Elsewhere, the winner varies.".into(),
-        Finding::Tie => "There is no clear difference between the best.".into(),
-        Finding::Next(Advantage { over, cost, .. }) => {
+        ComparisonFinding::WinnerVaries => "Elsewhere, the winner varies.".into(),
+        ComparisonFinding::Tie => "There is no clear difference between the best.".into(),
+        ComparisonFinding::Next(Advantage { over, cost, .. }) => {
             let name = names.group(*over);
             format!("The next {} {name}: {}.", is_or_are(name), describe_for_all_clients(cost))
         }
-        Finding::Worst { group, cost } => format!(
+        ComparisonFinding::Worst { group, cost } => format!(
             "{} {} worse than {}: {}.",
             names.capitalized(*group),
             is_or_are(names.group(*group)),
             names.group(BASELINE),
             describe_for_all_clients(cost)
         ),
-        Finding::Advantage { advantage: Advantage { variant, over, cost }, stale } => format!(
-            "{} against {}: {}{}.",
-            names.capitalized(*over),
-            names.group(*variant),
-            describe_for_all_clients(cost),
-            stale
-                .map(|it| format!(", and {}", names.describe_stale(it, false)))
-                .unwrap_or_default()
-        ),
-        Finding::WorseGroups { worse, compared } => {
+        ComparisonFinding::Advantage { advantage: Advantage { variant, over, cost }, stale } => {
+            format!(
+                "{} against {}: {}{}.",
+                names.capitalized(*over),
+                names.group(*variant),
+                describe_for_all_clients(cost),
+                stale
+                    .map(|it| format!(", and {}", names.describe_stale(it, false)))
+                    .unwrap_or_default()
+            )
+        }
+        ComparisonFinding::WorseGroups { worse, compared } => {
             format!("{worse} of {compared} are worse than {}.", names.group(BASELINE))
         }
-        Finding::FailingStep { op, is_only } => {
+        ComparisonFinding::FailingStep { op, is_only } => {
             format!("{} of them fail at “{op}”.", if *is_only { "All" } else { "Most" })
         }
-        Finding::NoOtherStep => "No other step has clearly changed.".into(),
-        Finding::FurtherChanges(changes) => {
+        ComparisonFinding::NoOtherStep => "No other step has clearly changed.".into(),
+        ComparisonFinding::FurtherChanges(changes) => {
             let changes = Vec::from_iter(changes.iter().map(|judged| judged.describe("")));
             format!("Also: {}.", join_some_with_and(&changes, MAX_NAMED))
         }
-        Finding::FailingOperations(operations) => {
+        ComparisonFinding::FailingOperations(operations) => {
             let quoted = Vec::from_iter(operations.iter().map(|op| format!("“{op}”")));
             format!("Errors rose in {}.", join_some_with_and(&quoted, MAX_NAMED_OPERATIONS))
         }
-        Finding::OpenFigures(conclusion, judgement) => {
-            describe_open_figures(*conclusion, judgement)?
+        ComparisonFinding::OpenFigures(open) => describe_open_figures(open)?,
+        ComparisonFinding::ChangesOfSetup(sides) => {
+            describe_changes(sides, names.groups.len() > 2)?
         }
-        Finding::OtherLoad(SideEffect { dimension, values }) => {
+        ComparisonFinding::OtherLoad(SideEffect { dimension, values }) => {
             format!("Changed: {} {values}.", dimension.name)
         }
-        Finding::AtHighestLoad(rate) => {
+        ComparisonFinding::AtHighestLoad(rate) => {
             format!("It is {}{}.", rate.describe(), names.at_row(rate.row))
         }
-        Finding::BaselineFailed => {
+        ComparisonFinding::BaselineFailed => {
             format!("Most requests failed in the baseline, {}.", names.group(BASELINE))
         }
-        Finding::FailedRuns(count) => format!("Most requests failed in {count} of them."),
-        Finding::SuggestedPattern(pattern) => {
+        ComparisonFinding::FailedRuns(count) => format!("Most requests failed in {count} of them."),
+        ComparisonFinding::SuggestedPattern(pattern) => {
             format!("To group them, try the pattern {pattern} (--pattern).")
         }
-        Finding::Caveat(cause) => names.caveats.line(*cause)?.clone(),
+        // The caveat itself has taken its place.
+        ComparisonFinding::Caveat(_) => return None,
     };
     Some(if names.omits_mark { sentence } else { mark_unconfirmed(sentence, &finding.claims()) })
 }
 
 impl<'a> Names<'a> {
     fn group(self, group: usize) -> &'a str {
-        &self.grouping.names[group]
+        &self.groups[group]
     }
 
     fn capitalized(self, group: usize) -> String {
@@ -235,12 +234,12 @@ impl<'a> Names<'a> {
     }
 
     fn row(self, row: usize) -> &'a str {
-        &self.grouping.rows[row].label
+        &self.rows[row].label
     }
 
     /// ` at 48 clients`. Empty for the only row.
     fn at_row(self, row: usize) -> String {
-        if self.grouping.rows.len() > 1 { format!(" at {}", self.row(row)) } else { String::new() }
+        if self.rows.len() > 1 { format!(" at {}", self.row(row)) } else { String::new() }
     }
 
     /// `at 3 clients and 12 clients`.
@@ -251,7 +250,7 @@ impl<'a> Names<'a> {
 
     /// `throughout`, `from 12 clients on`, or `at 3 clients and 12 clients`. `rows` ascend.
     fn describe_rows(self, rows: &[usize]) -> String {
-        let all = &self.grouping.rows;
+        let all = self.rows;
         let is_curve = all.iter().all(|row| row.position.is_some() && row.facet.is_empty());
         match *rows {
             _ if rows.len() == all.len() => "throughout".into(),
@@ -271,7 +270,7 @@ impl<'a> Names<'a> {
             Extent::OneRow(row) => row.map(|row| self.at_row(row)).unwrap_or_default(),
             Extent::AllRows => " throughout".into(),
             Extent::FromRow(row) => format!(" from {} on", self.row(*row)),
-            Extent::FacetOfRow(row) => format!(" with {}", self.grouping.rows[*row].facet),
+            Extent::FacetOfRow(row) => format!(" with {}", self.rows[*row].facet),
             Extent::Scattered(rows) => format!(" {}", self.list_rows(rows)),
         }
     }
@@ -281,7 +280,7 @@ impl<'a> Names<'a> {
         let is_nameless = matches!(conclusion, Conclusion::NotComparable(reason, _) if reason != Reason::Responses(ResponseClass::Errors));
         let place = match row {
             Some(row) => self.at_row(row),
-            None if is_nameless && self.grouping.names.len() > 2 => {
+            None if is_nameless && self.groups.len() > 2 => {
                 format!(" for {}", self.group(group))
             }
             None => String::new(),
@@ -294,7 +293,7 @@ impl<'a> Names<'a> {
     }
 
     fn describe_no_difference(self, conclusion: Conclusion) -> String {
-        let all = self.grouping.names.len();
+        let all = self.groups.len();
         match conclusion {
             Conclusion::Equivalent => format!("No relevant difference among all {all}."),
             Conclusion::PartlyEquivalent(judgement) => {
@@ -339,7 +338,7 @@ impl<'a> Names<'a> {
             }
             Some(place) => format!("{best} {place}"),
             None if gains.is_empty() => best,
-            None => format!("{best}: {}", describe_changes(gains)),
+            None => format!("{best}: {}", list_changes(gains)),
         };
         if let Some(stale) = stale {
             text += &format!(", but {}", self.describe_stale(*stale, groups.len() > 1));
@@ -371,7 +370,7 @@ impl<'a> Names<'a> {
 
     fn describe_peak(self, rate: &Level, latency: Option<&Level>, may_rise: bool) -> String {
         let verb = match may_rise {
-            _ if self.grouping.rows.len() == 1 => "is typically",
+            _ if self.rows.len() == 1 => "is typically",
             true => "reaches",
             false => "peaks at",
         };
@@ -462,7 +461,7 @@ fn describe_step(step: &JudgedStep, run_name: &str, lasts: bool) -> String {
 fn describe_lack_of_steps(examined: usize, all: usize) -> String {
     let runs = format_count_with_noun(all as u64, "run");
     match examined {
-        0 => format!("Finding a step takes {MIN_SERIES_LENGTH} runs of one series."),
+        0 => format!("ComparisonFinding a step takes {MIN_SERIES_LENGTH} runs of one series."),
         _ if examined == all => format!("No step to a new level was found in {runs}."),
         _ => format!("No step was found in {examined} of {runs}; the others have other plans."),
     }
@@ -505,7 +504,7 @@ fn describe_for_all_clients(judged: &JudgedMetric) -> String {
 }
 
 /// `reads 8.7× faster, throughput 89 % higher, but p99 may be 30 % slower`.
-fn describe_changes(changes: &[JudgedMetric]) -> String {
+fn list_changes(changes: &[JudgedMetric]) -> String {
     let mut text = String::new();
     let mut previous: Option<&JudgedMetric> = None;
     for judged in changes {

@@ -1,0 +1,61 @@
+//! Turns any finding into its sentence. Nothing is decided here.
+
+mod caveats;
+mod comparison;
+mod conclusion;
+mod experiment_caveats;
+pub(crate) mod live;
+mod run;
+mod run_caveats;
+
+use fwit_analysis::grouping::GroupRow;
+use fwit_analysis::run::view::RunView;
+
+use crate::caveat::CaveatSet;
+use crate::caveat_lines::Caveats;
+use crate::findings::{Finding, Results};
+
+const MISSING_LEADER_NOTE: &str =
+    "The leader is not among these nodes, so clients used only followers. Add its address.";
+
+/// What the indexes in findings stand for.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Names<'a> {
+    pub groups: &'a [String],
+    pub rows: &'a [GroupRow],
+    pub runs: &'a [String],
+    pub whole_runs: &'a [&'a RunView],
+    /// Whether a caveat beside the sentences takes the place of “(unconfirmed)”.
+    pub omits_mark: bool,
+}
+
+impl<'a> Names<'a> {
+    pub fn of(results: Results<'a>) -> Names<'a> {
+        let (grouping, runs, whole_runs) = match results {
+            Results::Comparison(input, _) | Results::Experiment(input, _) => {
+                (input.table.grouping, input.names, input.whole_runs)
+            }
+            Results::List { grouping, runs, names } => (grouping, names, runs),
+            Results::ByValue { values, .. } => return Names { runs: values, ..Names::default() },
+            _ => return Names::default(),
+        };
+        Names { groups: &grouping.names, rows: &grouping.rows, runs, whole_runs, omits_mark: false }
+    }
+}
+
+/// `None` if it adds nothing.
+pub(crate) fn describe_finding(finding: &Finding, names: Names) -> Option<String> {
+    match finding {
+        Finding::OfRun(run, finding) => run::describe(run, finding),
+        Finding::OfLiveRun(finding) => Some(live::describe(finding)),
+        Finding::OfComparison(finding) => comparison::describe(finding, names),
+        Finding::Caveat(caveat) => caveats::describe(caveat, names),
+    }
+}
+
+pub(crate) fn describe_caveats(caveats: CaveatSet, names: Names) -> Caveats {
+    let lines = caveats.into_caveats().filter_map(|caveat| {
+        Some((caveat.cause(), describe_finding(&Finding::Caveat(caveat), names)?))
+    });
+    lines.collect()
+}
