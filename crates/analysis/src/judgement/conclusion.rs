@@ -39,8 +39,8 @@ pub enum Conclusion<'a> {
     /// equivalent ones.
     PartlyEquivalent(&'a Judgement),
     Undecided,
-    /// Not even the typical latency has a verdict, for lack of samples.
-    TooFewRequests,
+    /// For lack of samples, no tail has a verdict. Without that tail, not even the typical latency.
+    TooFewRequests(Option<Statistic>),
     NoValues,
 }
 
@@ -167,15 +167,27 @@ impl<'a> Conclusion<'a> {
         let mut typical =
             all().filter(|it| it.is_broad() && it.estimate.metric.is_typical_latency()).peekable();
         if typical.peek().is_some() && typical.all(|it| it.estimate.basis == Basis::TooFewSamples) {
-            return Conclusion::TooFewRequests;
+            return Conclusion::TooFewRequests(None);
         }
         let decisive =
             all().filter(|judged| judged.is_decisive() && judged.verdict.masked_by().is_none());
         let mut decisive = decisive.peekable();
         if decisive.peek().is_none() || !decisive.all(JudgedMetric::is_equivalent) {
-            return Conclusion::Undecided;
+            return Conclusion::undecided(judgements);
         }
         Conclusion::limit_equivalence(judgements)
+    }
+
+    /// “No clear difference” needs a tail with enough samples.
+    fn undecided(judgements: &[&'a Judgement]) -> Conclusion<'a> {
+        let broad = judgements.iter().flat_map(|it| it.all()).filter(|it| it.is_broad());
+        let tails = Vec::from_iter(broad.map(|it| &it.estimate).filter(|it| it.metric.is_tail()));
+        match tails.first() {
+            Some(first) if tails.iter().all(|tail| tail.basis == Basis::TooFewSamples) => {
+                Conclusion::TooFewRequests(Some(first.metric.statistic))
+            }
+            _ => Conclusion::Undecided,
+        }
     }
 
     fn find_objection(judgement: &'a Judgement) -> Option<Conclusion<'a>> {
@@ -235,7 +247,7 @@ impl<'a> Conclusion<'a> {
             Conclusion::NotComparable(..) | Conclusion::Masked(..) => 0.0,
             // Between -1 and 0, and higher for a larger change.
             Conclusion::MayBeNoise(judged) => -1.0 / (1.0 + judged.weight()),
-            Conclusion::TooFewRequests => -1.5,
+            Conclusion::TooFewRequests(_) => -1.5,
             Conclusion::Undecided => -2.0,
             Conclusion::PartlyEquivalent(_) => -2.5,
             Conclusion::Equivalent => -3.0,
@@ -264,7 +276,7 @@ impl<'a> Conclusion<'a> {
                 || statistics.iter().all(|statistic| own.contains(statistic))
         };
         if statistics.is_empty() || !compared().all(is_covered) {
-            return Conclusion::Undecided;
+            return Conclusion::undecided(judgements);
         }
         Conclusion::PartlyEquivalent(narrowest)
     }

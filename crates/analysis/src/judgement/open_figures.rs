@@ -24,9 +24,9 @@ impl<'a> OpenFigures<'a> {
     /// `judgement` is the one that the conclusion is about.
     pub fn find(conclusion: Conclusion<'a>, judgement: &'a Judgement) -> Option<OpenFigures<'a>> {
         match conclusion {
-            Conclusion::Masked(..) | Conclusion::NotComparable(..) | Conclusion::TooFewRequests => {
-                None
-            }
+            Conclusion::Masked(..)
+            | Conclusion::NotComparable(..)
+            | Conclusion::TooFewRequests(None) => None,
             Conclusion::PartlyEquivalent(judgement) => {
                 let without_verdict = || {
                     let thin = with_too_few_samples(judgement).map(|it| &it.estimate.metric);

@@ -184,6 +184,9 @@ fn without_an_answer_the_headline_says_that_there_are_too_few_requests() {
     };
     let of_ten = headline(10, |side, at_ms| (50 + 5 * side as u64 + at_ms / 1_000) as f64);
     assert!(of_ten.contains("too few requests"), "{of_ten}");
+    // Five of 160 requests are slow, which is too few even for a rough p95.
+    let of_p95 = headline(160, |side, at_ms| if side == 1 && at_ms < 1_875 { 500.0 } else { 50.0 });
+    assert!(of_p95.contains("too few requests"), "{of_p95}");
     // Five of 400 requests are slow.
     let of_tail = headline(400, |side, at_ms| if side == 1 && at_ms < 750 { 500.0 } else { 50.0 });
     assert!(

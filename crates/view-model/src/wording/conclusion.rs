@@ -56,7 +56,10 @@ pub(super) fn describe_conclusion(
         Conclusion::MayBeNoise(judged) => {
             format!("Undecided for {name}: {}{place}, {}.", judged.describe(""), doubt_of(judged))
         }
-        Conclusion::TooFewRequests => format!("Too few requests to compare {baseline} and {name}."),
+        Conclusion::TooFewRequests(tail) => {
+            let tail = tail.map(|tail| format!("the {} of ", tail.name())).unwrap_or_default();
+            format!("Too few requests to compare {tail}{baseline} and {name}.")
+        }
         Conclusion::Masked(judgement, _) => describe_masked(judgement, place).unwrap_or_default(),
         Conclusion::PartlyEquivalent(judgement) => {
             format!(
