@@ -94,7 +94,8 @@ pub(crate) fn find_failed_check(run: &RunView) -> Option<(RunFinding<'_>, Vec<Ru
             (RunFinding::Check(problem), Some(RunFinding::DetailOfCheck(check)))
         }
     };
-    let groups = GroupFigures::of_homes(&run.client_groups).map(RunFinding::ClientGroups);
+    let groups =
+        GroupFigures::of_homes(&run.client_groups, run.is_sticky()).map(RunFinding::ClientGroups);
     Some((failure, evidence.into_iter().chain(groups).collect()))
 }
 

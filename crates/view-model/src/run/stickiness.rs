@@ -79,7 +79,7 @@ pub struct GroupFigures {
 
 impl GroupFigures {
     pub(crate) fn of_run(run: &RunView) -> Option<GroupFigures> {
-        if let Some(figures) = GroupFigures::of_homes(&run.client_groups) {
+        if let Some(figures) = GroupFigures::of_homes(&run.client_groups, run.is_sticky()) {
             return Some(figures);
         }
         let kind = dividing_kind(run)
@@ -99,14 +99,15 @@ impl GroupFigures {
         })
     }
 
-    /// `None` unless the home nodes explain the groups.
-    pub(crate) fn of_homes(clients: &ClientGroups) -> Option<GroupFigures> {
+    /// `None` unless the home nodes explain the groups. If clients `are_sticky`, they only began there.
+    pub(crate) fn of_homes(clients: &ClientGroups, are_sticky: bool) -> Option<GroupFigures> {
+        let preposition = if are_sticky { "from" } else { "on" };
         let kind = clients.dividing_kind()?;
         let requests = clients.dividing_requests()?;
         let groups = clients.groups_of(requests).iter().map(|group| {
             Some(GroupFigure {
                 clients: clients.clients_in(group),
-                place: format!(" on {}", group.place),
+                place: format!(" {preposition} {}", group.place),
                 latency_us: clients.sample_of(group, requests).quantile_us(0.5)?,
             })
         });

@@ -110,10 +110,12 @@ pub(super) fn find_client_groups(input: HeadlineInput<'_>) -> Vec<ComparisonFind
 }
 
 fn find_groups_in(input: HeadlineInput<'_>, group: usize) -> Option<ComparisonFinding<'_>> {
-    if let Some(figures) = GroupFigures::of_homes(&input.table.cells[ONLY_ROW][group].clients) {
+    let repeats = Vec::from_iter(input.runs_of(ONLY_ROW, group));
+    let are_sticky = repeats.iter().any(|run| run.is_sticky());
+    let clients = &input.table.cells[ONLY_ROW][group].clients;
+    if let Some(figures) = GroupFigures::of_homes(clients, are_sticky) {
         return Some(ComparisonFinding::ClientGroups { group, is_of_one_repeat: false, figures });
     }
-    let repeats = Vec::from_iter(input.runs_of(ONLY_ROW, group));
     let run = repeats.first()?;
     let are_alike = repeats.iter().all(|repeat| dividing_kind(repeat) == dividing_kind(run));
     let figures = GroupFigures::of_run(run).filter(|_| are_alike)?;
