@@ -1,4 +1,4 @@
-//! Charts over time of the metrics that the nodes report about themselves.
+//! The charts and the figures of the metrics that the nodes report about themselves.
 
 use fwit_analysis::run::view::{NodeMetricSeries, ServerMetrics};
 use fwit_chart::axis::ChartAxis;
@@ -43,14 +43,53 @@ impl ServerMetric {
         }
     }
 
-    fn y_axis(self) -> ChartAxis {
+    fn unit(self) -> &'static str {
         match self {
-            ServerMetric::Cpu => ChartAxis::linear("cores", AxisQuantity::Plain),
-            ServerMetric::Memory => ChartAxis::linear("MB", AxisQuantity::Plain),
-            ServerMetric::Tasks => ChartAxis::linear("tasks", AxisQuantity::Plain),
-            ServerMetric::OpenFiles => ChartAxis::linear("files", AxisQuantity::Plain),
+            ServerMetric::Cpu => "cores",
+            ServerMetric::Memory => "MB",
+            ServerMetric::Tasks => "tasks",
+            ServerMetric::OpenFiles => "files",
         }
     }
+
+    /// In its unit, without the first `skipped` readings.
+    fn shown_values(
+        self,
+        node: &NodeMetricSeries,
+        skipped: usize,
+    ) -> impl Iterator<Item = Option<f64>> {
+        let scale = if self == ServerMetric::Memory { 1e-6 } else { 1.0 };
+        self.node_values(node).iter().skip(skipped).map(move |value| value.map(|it| it * scale))
+    }
+
+    /// With its unit.
+    pub fn label(self) -> &'static str {
+        match self {
+            ServerMetric::Cpu => "CPU, cores",
+            ServerMetric::Memory => "memory, MB",
+            ServerMetric::Tasks => "threads or goroutines",
+            ServerMetric::OpenFiles => "open files and sockets",
+        }
+    }
+}
+
+fn first_shown_reading(vitals: &ServerMetrics, marks: TimelineMarks) -> usize {
+    vitals.t_s.partition_point(|t_s| *t_s < f64::from(marks.from_s))
+}
+
+/// The first, the last and the highest value of each line in the charts, with its node.
+pub(crate) fn summarize_server_metrics<'a>(
+    vitals: &'a ServerMetrics,
+    marks: TimelineMarks,
+) -> Vec<(ServerMetric, &'a str, [f64; 3])> {
+    let skipped = first_shown_reading(vitals, marks);
+    let summarize = |metric: ServerMetric, node: &'a NodeMetricSeries| {
+        let values = Vec::from_iter(metric.shown_values(node, skipped).flatten());
+        let highest = values.iter().copied().reduce(f64::max)?;
+        Some((metric, node.node.as_str(), [*values.first()?, *values.last()?, highest]))
+    };
+    let of_metric = |metric| vitals.nodes.iter().filter_map(move |node| summarize(metric, node));
+    ServerMetric::ALL.into_iter().flat_map(of_metric).collect()
 }
 
 /// A metric over the time of a run. `None` if no node reports it.
@@ -63,17 +102,16 @@ pub(crate) fn server_metric_chart(
     if vitals.nodes.iter().all(|node| metric.node_values(node).iter().all(Option::is_none)) {
         return Ok(None);
     }
-    let first = vitals.t_s.partition_point(|t_s| *t_s < f64::from(marks.from_s));
+    let first = first_shown_reading(vitals, marks);
     let x = vitals.t_s.iter().skip(first).copied().collect();
     let time = marks.time_axis();
-    let mut chart = LineChart::new(metric.chart_title(), time, metric.y_axis(), x)?
+    let y_axis = ChartAxis::linear(metric.unit(), AxisQuantity::Plain);
+    let mut chart = LineChart::new(metric.chart_title(), time, y_axis, x)?
         .with_x_start(marks.from_s.into())
         .with_y_from_zero(true)
         .with_annotations(marks.to_time_annotations());
-    let scale = if metric == ServerMetric::Memory { 1e-6 } else { 1.0 };
     for node in &vitals.nodes {
-        let values = metric.node_values(node).iter().skip(first).map(|v| v.map(|v| v * scale));
-        chart = chart.with_series_from_values(&node.node, values)?;
+        chart = chart.with_series_from_values(&node.node, metric.shown_values(node, first))?;
     }
     Ok(some_chart(chart))
 }
@@ -125,5 +163,13 @@ mod tests {
         .unwrap()
         .unwrap();
         assert_eq!(drawn.legend()[0].label, "n2");
+
+        let marks = TimelineMarks { from_s: 10, ..TimelineMarks::from_run(&run) };
+        let figures = summarize_server_metrics(run.file.vitals.as_ref().unwrap(), marks);
+        let rounded = figures.into_iter().map(|(metric, _, all)| (metric, all.map(f64::round)));
+        assert_eq!(
+            Vec::from_iter(rounded),
+            [(ServerMetric::Memory, [101.0, 108.0, 108.0]), (ServerMetric::OpenFiles, [7.0; 3])]
+        );
     }
 }

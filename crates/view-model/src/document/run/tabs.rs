@@ -167,14 +167,14 @@ pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
     by_node.extend((whole.file.nodes.len() > 1).then(|| {
         chart_block(TAB_CHART_HEIGHT, run_percentile_chart(whole, *measure, CurveGrouping::Node))
     }));
-    let server_metrics = server_metrics_block(whole, shown.timeline_marks());
+    let server_metrics = server_metrics_blocks(whole, shown.timeline_marks());
     let picture =
         (!has_cluster_in_summary(whole)).then(|| cluster::section_of_run(Main, whole, style));
     let others = [
         new_section(Main, "entities", "Clients", vec![clients_block(&[whole], styles, selection)]),
         new_section(Main, "struggling-clients", CLIENTS_HEADING, struggling_client_blocks(whole))
             .ignoring_selection(),
-        new_section(Main, "vitals", "Reported by the nodes", vec![server_metrics]),
+        new_section(Main, "vitals", "Reported by the nodes", server_metrics),
         new_section(Folded, "node-states", "Nodes", node_status_blocks(whole, false))
             .ignoring_selection(),
         new_section(Folded, "nodes-asked", "Latency by node", by_node).ignoring_selection(),
@@ -186,11 +186,26 @@ pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
     picture.into_iter().chain(others).collect()
 }
 
-fn server_metrics_block(run: &RunView, marks: TimelineMarks) -> Block {
+fn server_metrics_blocks(run: &RunView, marks: TimelineMarks) -> Vec<Block> {
     let charts = server_metrics::ServerMetric::ALL
         .into_iter()
         .map(|vital| server_metrics::server_metric_chart(run.file.vitals.as_ref(), marks, vital));
-    charts_block(TAB_CHART_HEIGHT, ChartSync::Time, charts.collect())
+    let mut blocks = vec![charts_block(TAB_CHART_HEIGHT, ChartSync::Time, charts.collect())];
+    let figures =
+        run.file.vitals.iter().flat_map(|it| server_metrics::summarize_server_metrics(it, marks));
+    let rows = Vec::from_iter(figures.map(|(metric, node, values)| {
+        let [first, last, highest] = values.map(|value| match value.fract() {
+            0.0 => format_integer(value as u64),
+            _ => format_three_significant_digits(value),
+        });
+        table_row![metric.label(), node, first, last, highest]
+    }));
+    if !rows.is_empty() {
+        let mut headers = vec![text_column("metric"), text_column("node")];
+        headers.extend(["first", "last", "highest"].map(number_column));
+        blocks.push(DocumentTable::new("Readings of the nodes", headers, rows).into_block());
+    }
+    blocks
 }
 
 const CLIENTS_HEADING: &str = "Clients that fare much worse than the others";
