@@ -147,7 +147,7 @@ fn draw_chart(
     };
     let view = document.viewport_of(panel, &**chart);
     let mut scene = chart.draw(&view, ChartSize::new(width, panel.height), &measure).scene;
-    let mut caption = Caption::new(&**chart, &view, &panel.keys, &panel.note);
+    let mut caption = panel.caption(&**chart, &view);
     // Tiles title the small charts.
     if document.enlarged.is_none() {
         caption.title.clear();

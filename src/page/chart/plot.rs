@@ -268,7 +268,7 @@ impl PlotCanvases {
         panel: &ChartPanel,
     ) {
         let (chart, view) = (self.signals.chart.get_untracked(), self.signals.view.get_untracked());
-        let caption = Caption::new(&*chart, &view, &panel.keys, &panel.note);
+        let caption = panel.caption(&*chart, &view);
         let result = self
             .plot
             .with_value(|plot| plot.as_ref().map(|plot| save(plot, self.signals, caption)));

@@ -441,3 +441,14 @@ fn a_report_has_the_enlarged_chart_with_its_keys_and_its_range() {
         plain.contains("Read latency over time") && !enlarged.contains("Read latency over time")
     );
 }
+
+#[test]
+fn the_picture_of_a_small_chart_names_its_percentile() {
+    let run = run_with_routing([5.0; 3], 6, "home");
+    let filters = RunFilters { percentile: Some(Percentile::P95), ..RunFilters::default() };
+    let board = run_document(&run, filters).board;
+    let panel = board[0].chart.as_ref().unwrap();
+    let chart = panel.chart.clone().unwrap().unwrap();
+    let title = panel.caption(&*chart, &Default::default()).title;
+    assert!(title.ends_with(" (p95)"), "{title}");
+}

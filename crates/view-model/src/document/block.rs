@@ -6,6 +6,8 @@ use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
 use fwit_analysis::run::view::OperationKind;
+use fwit_chart::caption::Caption;
+use fwit_chart::figure::Chart;
 use fwit_chart::readout::LegendEntry;
 use fwit_chart::viewport::Viewport;
 use fwit_quantities::sides::Sides;
@@ -257,6 +259,8 @@ pub struct ChartPanel {
     pub link: ChartSync,
     /// Where the chart deviates from the filter, or why there is none.
     pub note: String,
+    /// The percentile that only the tile above a small chart names. Empty for other charts.
+    pub qualifier: String,
     /// Explain the dashes and bands of an enlarged chart.
     pub keys: Vec<LegendEntry>,
     /// The zoom and the selected range of an enlarged chart, for output without a state of its own.
@@ -280,6 +284,15 @@ pub enum ChartSync {
 }
 
 impl ChartPanel {
+    /// For a picture of `chart` alone, which is its own in this `view`.
+    pub fn caption(&self, chart: &dyn Chart, view: &Viewport) -> Caption {
+        let mut caption = Caption::new(chart, view, &self.keys, &self.note);
+        if !self.qualifier.is_empty() {
+            caption.title += &format!(" ({})", self.qualifier);
+        }
+        caption
+    }
+
     /// The style sheet sets the free height where charts take it.
     pub fn css_height(&self) -> String {
         let grown = format!("calc({}px + var(--free-height, 0px))", self.height);
@@ -297,7 +310,8 @@ impl ChartPanel {
         let drawn = chart.iter().flatten().next();
         let height = height + drawn.map_or(0.0, |chart| chart.extra_height());
         let chart = chart.map_err(|error| error.to_string());
-        ChartPanel { chart, height, link, note, keys: Vec::new(), view: Viewport::default() }
+        let (qualifier, keys) = (String::new(), Vec::new());
+        ChartPanel { chart, height, link, note, qualifier, keys, view: Viewport::default() }
     }
 }
 
@@ -394,7 +408,13 @@ impl BoardColumn {
         chart: ChartWithNote,
     ) -> BoardColumn {
         let has_place = !chart.is_missing() || !chart.note.is_empty();
-        let chart = has_place.then(|| ChartPanel::new(BOARD_CHART_HEIGHT, link, chart));
+        // A note says how the lines deviate from the tile.
+        let qualifier = match &tiles[..] {
+            [tile] if link == ChartSync::Time && chart.note.is_empty() => tile.qualifier.clone(),
+            _ => String::new(),
+        };
+        let chart = has_place
+            .then(|| ChartPanel { qualifier, ..ChartPanel::new(BOARD_CHART_HEIGHT, link, chart) });
         BoardColumn { tiles, chart, is_wide: false, explorer: None }
     }
 
@@ -425,6 +445,7 @@ impl BoardColumn {
         if let Some(explored) = explored {
             panel.chart = Ok(Some(explored.chart.clone()));
             panel.link = ChartSync::Time;
+            panel.qualifier.clear();
             panel.keys.clone_from(&explored.keys);
         }
         let chart = panel.chart.iter().flatten().next();
