@@ -22,6 +22,7 @@ use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::operation_aliases::unmatched_operations;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
+use fwit_plan::secret::redact_path;
 use fwit_quantities::units::Micros;
 use fwit_run_file::import_source::UNCOUNTED_FAILURES;
 
@@ -438,21 +439,27 @@ fn common_facts(facts_by_run: &[Vec<Fact>]) -> Vec<Fact> {
     common
 }
 
-struct Request<'a> {
-    method: &'a str,
-    /// Without its scheme.
-    address: &'a str,
+#[derive(PartialEq)]
+struct Request {
+    method: &'static str,
+    /// Without its scheme and its secrets.
+    address: String,
 }
 
-/// `None` unless all runs have the same name of the form `GET http://host/path`, which
-/// `fwit run URL` generates.
-fn common_request<'a>(runs: &[&'a RunView]) -> Option<Request<'a>> {
-    let first: &'a RunView = runs.first().copied()?;
-    let (method, url) = first.file.name.split_once(" http")?;
-    let (_, address) = url.split_once("://")?;
-    let is_common =
-        runs.iter().all(|run| run.file.name == first.file.name && run.file.source.is_none());
-    is_common.then_some(Request { method, address })
+/// `None` unless all runs have sent the same single request to one node, as `fwit run URL` does.
+fn common_request(runs: &[&RunView]) -> Option<Request> {
+    const MAX_ADDRESS_CHARS: usize = 90;
+    let request_of = |run: &&RunView| {
+        let cluster = &run.file.plan.cluster;
+        let protocol = cluster.custom.as_ref().filter(|_| run.file.source.is_none())?;
+        let ([node], [op]) = (&cluster.nodes[..], &protocol.operations[..]) else { return None };
+        let (_, host) = node.url.split_once("://")?;
+        let address = format!("{}{}", host.trim_end_matches('/'), redact_path(&op.request.path));
+        let address = address.chars().take(MAX_ADDRESS_CHARS).collect();
+        Some(Request { method: op.request.method.name(), address })
+    };
+    let first = request_of(runs.first()?)?;
+    runs.iter().all(|run| request_of(run).as_ref() == Some(&first)).then_some(first)
 }
 
 /// The tool that has made all runs, if there are more than two.
