@@ -154,3 +154,17 @@ fn the_csv_of_a_pair_has_the_rows_and_intervals_of_the_text() {
         assert!(text.lines().any(has_figure), "{name} {number} in {text}");
     }
 }
+
+#[test]
+fn the_file_of_an_experiment_has_the_headline_of_the_screen() {
+    let folder = TempDir::new().unwrap();
+    let printed = run(&folder, "experiment 'three regions' --period 4s -o x.json --json");
+    let saved = std::fs::read_to_string(folder.path().join("x.json")).unwrap();
+    let shown = run(&folder, "show x.json --json");
+    let [printed, saved, shown] =
+        [printed, saved, shown].map(|text| serde_json::from_str::<Value>(&text).unwrap());
+    assert!(printed["answer"].as_str().unwrap().starts_with("Sticky"), "{}", printed["answer"]);
+    for result in [&printed, &saved, &shown] {
+        assert_eq!(result["comparisons"][0]["headline"], printed["answer"]);
+    }
+}

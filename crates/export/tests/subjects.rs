@@ -6,11 +6,12 @@ pub mod views;
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary::build_run_view;
-use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
+use fwit_analysis::run::view::{LatencySummary, Measure, OperationKind, Percentile, RunView};
 use fwit_export::ReportView;
 use fwit_plan::plan::serialization::parse_plan;
 use fwit_stats::random::RandomStream;
 use fwit_test_support::simulated::simulate_plan;
+use fwit_view_model::answer::Answer;
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::document::{BuiltTabs, Document};
@@ -207,4 +208,38 @@ fn a_change_of_the_median_of_all_reads_is_not_shown_beside_the_medians_of_groups
     let mut tiles = document.board.iter().flat_map(|column| &column.tiles);
     let reads = tiles.find(|tile| tile.name == "Reads").unwrap();
     assert!(reads.value.contains(" to ") && reads.change.is_none(), "{reads:?}");
+}
+
+#[test]
+fn groups_of_clients_explain_a_changed_median_but_no_changed_tail() {
+    let before = run_with_routing([60.0, 5.0, 5.0], 12, "home");
+    let reason_with = |change: fn(&mut LatencySummary)| {
+        let mut after = before.clone();
+        (after.file.id, after.file.name) = ("after".into(), "after".into());
+        let writes = after.by_kind.iter_mut().filter(|(kind, _)| *kind == OperationKind::Write);
+        writes.for_each(|(_, latency)| change(latency));
+        let headline = compare(&[&before, &after], BuiltTabs::All).headline;
+        assert!(headline.text.contains("slower"), "{headline:?}");
+        headline.reason()
+    };
+    let of_median = reason_with(|it| it.at_us = it.at_us.map(|us| 5 * us));
+    assert!(of_median.contains("clients on followers"), "{of_median}");
+    let of_tail = reason_with(|it| it.at_us[1..].iter_mut().for_each(|us| *us *= 5));
+    assert!(!of_tail.contains("clients on"), "{of_tail}");
+}
+
+#[test]
+fn sticky_clients_are_not_placed_on_the_node_that_they_have_left() {
+    let nodes = [60.0, 5.0, 5.0].map(|ms| json!({ "distance": { "mean_ms": ms } }));
+    for (sticky, place) in [(false, "clients on followers"), (true, "clients from followers")] {
+        // With few writes, sticky clients stay at home for most of their reads.
+        let plan = json!({
+            "cluster": { "protocol": "sim", "sim": { "nodes": nodes } },
+            "load": { "clients": 12, "warmup_s": 0, "duration_s": 3 },
+            "mix": { "get": 100, "set": 1 },
+            "sticky": sticky,
+        });
+        let reason = Answer::of_run(&simulate(&plan, "a")).headline.reason();
+        assert!(reason.contains(place), "{reason}");
+    }
 }

@@ -1,5 +1,5 @@
-//! Each `wording/NAME.in` lists the requests of some runs, and `NAME.out` has the sentences on each
-//! run and on their comparison. `UPDATE_GOLDEN=1` writes those.
+//! Each `wording/NAME.in` lists the requests of some runs, and `NAME.out` has the headline and the
+//! caveats of each run and of their comparison. `UPDATE_GOLDEN=1` writes those.
 //!
 //! A line `run NAME` begins a run. A line such as `970 GET /a 200 20ms` adds requests with that
 //! status and latency, spread evenly over 20 s. The status 0 is a timeout.
@@ -11,7 +11,7 @@ use std::path::Path;
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::RunView;
 use fwit_view_model::document::run::first_screen_document;
-use fwit_view_model::document::{BuiltTabs, Headline, RunFilters};
+use fwit_view_model::document::{BuiltTabs, Document, RunFilters};
 
 use crate::recount::formats::record;
 use crate::recount::reference::{Log, OPERATIONS, Request};
@@ -44,14 +44,17 @@ fn parse_run(text: &str) -> RunView {
 fn sentences_on(input: &str) -> String {
     let runs = Vec::from_iter(input.split("run ").skip(1).map(parse_run));
     let mut text = String::new();
-    let mut add = |title: &str, headline: Headline| {
+    let mut add = |title: &str, Document { headline, caveats, .. }| {
         let (reason, first) = (headline.reason(), headline.text);
         writeln!(text, "# {title}\n{}", format!("{first}\n{reason}").trim_end()).unwrap();
+        for (cause, line) in caveats.iter() {
+            writeln!(text, "- {}: {line}", cause.title()).unwrap();
+        }
     };
     for run in &runs {
-        add(&run.file.name, first_screen_document(run, RunFilters::default()).headline);
+        add(&run.file.name, first_screen_document(run, RunFilters::default()));
     }
-    add("comparison", compare(&Vec::from_iter(&runs), BuiltTabs::All).headline);
+    add("comparison", compare(&Vec::from_iter(&runs), BuiltTabs::All));
     text
 }
 
