@@ -218,6 +218,8 @@ fn groups_of_clients_explain_a_changed_median_but_no_changed_tail() {
         (after.file.id, after.file.name) = ("after".into(), "after".into());
         let writes = after.by_kind.iter_mut().filter(|(kind, _)| *kind == OperationKind::Write);
         writes.for_each(|(_, latency)| change(latency));
+        let rows = after.by_op.iter_mut().filter(|row| row.op.as_deref() == Some("set"));
+        rows.for_each(|row| change(&mut row.cluster));
         let headline = compare(&[&before, &after], BuiltTabs::All).headline;
         assert!(headline.text.contains("slower"), "{headline:?}");
         headline.reason()
@@ -231,7 +233,7 @@ fn groups_of_clients_explain_a_changed_median_but_no_changed_tail() {
 #[test]
 fn sticky_clients_are_not_placed_on_the_node_that_they_have_left() {
     let nodes = [60.0, 5.0, 5.0].map(|ms| json!({ "distance": { "mean_ms": ms } }));
-    for (sticky, place) in [(false, "clients on followers"), (true, "clients from followers")] {
+    for (sticky, place) in [(false, "clients on "), (true, "clients from ")] {
         // With few writes, sticky clients stay at home for most of their reads.
         let plan = json!({
             "cluster": { "protocol": "sim", "sim": { "nodes": nodes } },

@@ -9,6 +9,7 @@ use fwit_analysis::run::view::Percentile;
 use fwit_analysis::{experiment, run};
 use fwit_plan::plan::serialization;
 use fwit_plan::protocol;
+use fwit_view_model::experiment::stored_sentences::with_sentences;
 use serde_json::Value;
 
 use crate::experiment::stored_headline;
@@ -294,7 +295,10 @@ fn files_and_links_of_29_december_open_completely() {
         remove_migrated_fields(&mut stored);
         let read = match stored["format"].as_str().unwrap() {
             "fwit-run" => serde_json::to_string(&run::read_run_with_view(&bytes).unwrap().0),
-            _ => serde_json::to_string(&experiment::read_and_analyze_experiment(&bytes).unwrap().0),
+            _ => {
+                let read = experiment::read_and_analyze_experiment(&bytes).unwrap();
+                serde_json::to_string(&with_sentences(read).0)
+            }
         };
         let read = serde_json::from_str(&read.unwrap()).unwrap();
         assert!(has_every_value(&read, &stored), "{name}");

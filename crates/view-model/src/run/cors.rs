@@ -39,16 +39,20 @@ mod tests {
     use fwit_analysis::run::view::StatsRow;
 
     use super::*;
-    use crate::answer::Answer;
+    use crate::run::ranking::rank_run_findings;
 
     #[test]
     fn the_verdict_names_many_preflights_and_likely_cors_errors() {
         let mut run = sample_run_view("a", 1.0);
-        let cause = |run: &RunView| Answer::of_run(run).headline.reason();
-        assert!(!cause(&run).contains("CORS"));
+        let found = |run: &RunView| {
+            let causes = rank_run_findings(run, None).causes;
+            let preflights = causes.iter().any(|it| matches!(it, RunFinding::Preflights(0.5)));
+            [preflights, causes.iter().any(|it| matches!(it, RunFinding::LikelyCorsErrors(_)))]
+        };
+        assert_eq!(found(&run), [false, false]);
 
         run.total.preflights = run.total.issued / 2;
-        assert!(cause(&run).contains("of the requests waited for a CORS preflight"));
+        assert_eq!(found(&run), [true, false]);
 
         run.by_node = vec![StatsRow { node: Some("n1".into()), ..run.total.clone() }];
         let count = run.total.issued / 4;
@@ -64,8 +68,8 @@ mod tests {
             last_us: 0,
             samples: Vec::new(),
         }];
-        assert!(cause(&run).contains("without CORS headers"), "{}", cause(&run));
+        assert_eq!(found(&run), [true, true]);
         run.by_node[0].outcomes[RequestOutcome::Ok.index()] = 0;
-        assert!(!cause(&run).contains("without CORS headers"));
+        assert_eq!(found(&run), [true, false]);
     }
 }

@@ -461,7 +461,7 @@ fn describe_step(step: &JudgedStep, run_name: &str, lasts: bool) -> String {
 fn describe_lack_of_steps(examined: usize, all: usize) -> String {
     let runs = format_count_with_noun(all as u64, "run");
     match examined {
-        0 => format!("ComparisonFinding a step takes {MIN_SERIES_LENGTH} runs of one series."),
+        0 => format!("Finding a step takes {MIN_SERIES_LENGTH} runs of one series."),
         _ if examined == all => format!("No step to a new level was found in {runs}."),
         _ => format!("No step was found in {examined} of {runs}; the others have other plans."),
     }
