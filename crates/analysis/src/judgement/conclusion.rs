@@ -39,7 +39,7 @@ pub enum Conclusion<'a> {
     /// equivalent ones.
     PartlyEquivalent(&'a Judgement),
     Undecided,
-    /// For lack of samples, no tail has a verdict. Without that tail, not even the typical latency.
+    /// For lack of samples, this tail has no verdict. `None` if not even the typical latency has one.
     TooFewRequests(Option<Statistic>),
     NoValues,
 }
@@ -178,15 +178,16 @@ impl<'a> Conclusion<'a> {
         Conclusion::limit_equivalence(judgements)
     }
 
-    /// “No clear difference” needs a tail with enough samples.
+    /// “No clear difference” needs enough samples for the p95. A p90 misses too much of the tail.
     fn undecided(judgements: &[&'a Judgement]) -> Conclusion<'a> {
         let broad = judgements.iter().flat_map(|it| it.all()).filter(|it| it.is_broad());
-        let tails = Vec::from_iter(broad.map(|it| &it.estimate).filter(|it| it.metric.is_tail()));
-        match tails.first() {
-            Some(first) if tails.iter().all(|tail| tail.basis == Basis::TooFewSamples) => {
-                Conclusion::TooFewRequests(Some(first.metric.statistic))
-            }
-            _ => Conclusion::Undecided,
+        let tails = broad.map(|it| &it.estimate).filter(|it| it.metric.is_tail());
+        let (thin, supported): (Vec<_>, Vec<_>) =
+            tails.partition(|tail| tail.basis == Basis::TooFewSamples);
+        let has_answer = supported.iter().any(|tail| tail.metric.statistic != Statistic::P90);
+        match thin.first().filter(|_| !has_answer) {
+            Some(tail) => Conclusion::TooFewRequests(Some(tail.metric.statistic)),
+            None => Conclusion::Undecided,
         }
     }
 
