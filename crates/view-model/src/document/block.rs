@@ -408,11 +408,13 @@ impl BoardColumn {
         chart: ChartWithNote,
     ) -> BoardColumn {
         let has_place = !chart.is_missing() || !chart.note.is_empty();
-        // A note says how the lines deviate from the tile.
-        let qualifier = match &tiles[..] {
-            [tile] if link == ChartSync::Time && chart.note.is_empty() => tile.qualifier.clone(),
-            _ => String::new(),
-        };
+        // A note says how the lines deviate from the tiles.
+        let qualifier = tiles.first().map(|first| &first.qualifier).filter(|qualifier| {
+            let is_alike =
+                |it: &MetricTile| it.qualifier == **qualifier && it.chart_note.is_empty();
+            link == ChartSync::Time && chart.note.is_empty() && tiles.iter().all(is_alike)
+        });
+        let qualifier = qualifier.cloned().unwrap_or_default();
         let chart = has_place
             .then(|| ChartPanel { qualifier, ..ChartPanel::new(BOARD_CHART_HEIGHT, link, chart) });
         BoardColumn { tiles, chart, is_wide: false, explorer: None }
