@@ -20,6 +20,7 @@ pub(crate) mod value_axis;
 
 use std::sync::Arc;
 
+use fwit_analysis::run::view::Percentile;
 use fwit_chart::figure::{Chart, ChartError};
 
 pub use self::measure::time_series_measure;
@@ -35,11 +36,13 @@ pub(crate) struct ChartWithNote {
     pub chart: Result<OptionalChart, ChartError>,
     /// Where the chart deviates from the filter, or why there is none. It may be empty.
     pub note: String,
+    /// That of all its lines, unless the chart names it.
+    pub percentile: Option<Percentile>,
 }
 
 impl ChartWithNote {
     pub fn new(chart: Result<OptionalChart, ChartError>, note: impl Into<String>) -> ChartWithNote {
-        ChartWithNote { chart, note: note.into() }
+        ChartWithNote { chart, note: note.into(), percentile: None }
     }
 
     pub fn without_note(chart: Result<OptionalChart, ChartError>) -> ChartWithNote {

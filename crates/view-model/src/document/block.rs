@@ -5,7 +5,7 @@ use std::sync::Arc;
 use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
-use fwit_analysis::run::view::OperationKind;
+use fwit_analysis::run::view::{OperationKind, Percentile};
 use fwit_chart::caption::Caption;
 use fwit_chart::figure::Chart;
 use fwit_chart::readout::LegendEntry;
@@ -19,7 +19,7 @@ use crate::charts::explorer::{ExploredChart, TimeExplorer, explore};
 use crate::charts::{ChartWithNote, OptionalChart};
 use crate::comparison::change::{ChangeDescription, format_number, unit_label};
 use crate::comparison::compared_runs::RunStyle;
-use crate::page::view_state::{ChartSubject, EnlargedView, ResultTab};
+use crate::page::view_state::{ChartSubject, EnlargedView, ResultTab, percentile_label};
 use crate::run::latency_breakdown::LatencyBreakdownBar;
 use crate::run::nodes::NodeStatusRow;
 use crate::statistical_methods::StatisticalMethod;
@@ -259,8 +259,8 @@ pub struct ChartPanel {
     pub link: ChartSync,
     /// Where the chart deviates from the filter, or why there is none.
     pub note: String,
-    /// The percentile that only the tile above a small chart names. Empty for other charts.
-    pub qualifier: String,
+    /// That of all its lines, if only the tiles above the chart name it.
+    pub percentile: Option<Percentile>,
     /// Explain the dashes and bands of an enlarged chart.
     pub keys: Vec<LegendEntry>,
     /// The zoom and the selected range of an enlarged chart, for output without a state of its own.
@@ -287,8 +287,8 @@ impl ChartPanel {
     /// For a picture of `chart` alone, which is its own in this `view`.
     pub fn caption(&self, chart: &dyn Chart, view: &Viewport) -> Caption {
         let mut caption = Caption::new(chart, view, &self.keys, &self.note);
-        if !self.qualifier.is_empty() {
-            caption.title += &format!(" ({})", self.qualifier);
+        if let Some(percentile) = self.percentile {
+            caption.title += &format!(" ({})", percentile_label(percentile));
         }
         caption
     }
@@ -305,13 +305,20 @@ impl ChartPanel {
     pub(super) fn new(
         height: f64,
         link: ChartSync,
-        ChartWithNote { chart, note }: ChartWithNote,
+        ChartWithNote { chart, note, percentile }: ChartWithNote,
     ) -> ChartPanel {
         let drawn = chart.iter().flatten().next();
         let height = height + drawn.map_or(0.0, |chart| chart.extra_height());
         let chart = chart.map_err(|error| error.to_string());
-        let (qualifier, keys) = (String::new(), Vec::new());
-        ChartPanel { chart, height, link, note, qualifier, keys, view: Viewport::default() }
+        ChartPanel {
+            chart,
+            height,
+            link,
+            note,
+            percentile,
+            keys: Vec::new(),
+            view: Viewport::default(),
+        }
     }
 }
 
@@ -408,15 +415,7 @@ impl BoardColumn {
         chart: ChartWithNote,
     ) -> BoardColumn {
         let has_place = !chart.is_missing() || !chart.note.is_empty();
-        // A note says how the lines deviate from the tiles.
-        let qualifier = tiles.first().map(|first| &first.qualifier).filter(|qualifier| {
-            let is_alike =
-                |it: &MetricTile| it.qualifier == **qualifier && it.chart_note.is_empty();
-            link == ChartSync::Time && chart.note.is_empty() && tiles.iter().all(is_alike)
-        });
-        let qualifier = qualifier.cloned().unwrap_or_default();
-        let chart = has_place
-            .then(|| ChartPanel { qualifier, ..ChartPanel::new(BOARD_CHART_HEIGHT, link, chart) });
+        let chart = has_place.then(|| ChartPanel::new(BOARD_CHART_HEIGHT, link, chart));
         BoardColumn { tiles, chart, is_wide: false, explorer: None }
     }
 
@@ -447,7 +446,7 @@ impl BoardColumn {
         if let Some(explored) = explored {
             panel.chart = Ok(Some(explored.chart.clone()));
             panel.link = ChartSync::Time;
-            panel.qualifier.clear();
+            panel.percentile = None;
             panel.keys.clone_from(&explored.keys);
         }
         let chart = panel.chart.iter().flatten().next();

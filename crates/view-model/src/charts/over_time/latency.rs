@@ -69,14 +69,15 @@ impl TimeCharts<'_> {
     /// For one run: its reads and writes, or else the chosen percentile, with p99 above the median.
     pub fn latency_of_run(&self, is_split: bool, level: Option<&Level>) -> ChartWithNote {
         let run = &self.runs[0];
-        let lines = if self.has_only_means() {
-            self.latency_lines(run, "mean", None, self.percentile)
+        let (lines, percentile) = if self.has_only_means() {
+            (self.latency_lines(run, "mean", None, self.percentile), None)
         } else if is_split && !run.selected.by_kind.is_empty() {
-            self.lines_by_kind(run)
+            (self.lines_by_kind(run), Some(self.percentile))
         } else {
-            self.lines_by_percentile(run)
+            (self.lines_by_percentile(run), None)
         };
-        self.latency_chart(latency_title(None), None, &lines, self.percentile, level)
+        let chart = self.latency_chart(latency_title(None), None, &lines, self.percentile, level);
+        ChartWithNote { percentile, ..chart }
     }
 
     fn lines_by_kind(&self, run: &ChartedRun) -> Vec<Line> {
@@ -113,13 +114,14 @@ impl TimeCharts<'_> {
             .runs
             .iter()
             .flat_map(|run| self.latency_lines(run, &run.style.name, kind, percentile));
-        let title = match kind {
-            None if percentile != self.percentile => {
-                format!("{} over time", percentile_label(percentile))
-            }
-            _ => latency_title(kind).into(),
+        let is_in_title = kind.is_none() && percentile != self.percentile;
+        let title = match is_in_title {
+            true => format!("{} over time", percentile_label(percentile)),
+            false => latency_title(kind).into(),
         };
-        self.latency_chart(&title, kind, &Vec::from_iter(lines), percentile, None)
+        let chart = self.latency_chart(&title, kind, &Vec::from_iter(lines), percentile, None);
+        let percentile = (!is_in_title && !self.has_only_means()).then_some(percentile);
+        ChartWithNote { percentile, ..chart }
     }
 
     fn is_filtered_out(&self, kind: OperationKind) -> bool {
