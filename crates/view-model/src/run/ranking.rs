@@ -22,7 +22,7 @@ use super::cors::{find_likely_cors_errors, find_preflights};
 use super::finding::{KindMedians, RunFinding, Speed};
 use super::nodes::find_slowness;
 use super::slowness_cause::SlownessCause;
-use super::stickiness::GroupFigures;
+use super::stickiness::{GroupFigures, clients_leave_home};
 
 /// Besides those on CORS.
 const MAX_CAUSES: usize = 2;
@@ -94,8 +94,8 @@ pub(crate) fn find_failed_check(run: &RunView) -> Option<(RunFinding<'_>, Vec<Ru
             (RunFinding::Check(problem), Some(RunFinding::DetailOfCheck(check)))
         }
     };
-    let groups =
-        GroupFigures::of_homes(&run.client_groups, run.is_sticky()).map(RunFinding::ClientGroups);
+    let groups = GroupFigures::of_homes(&run.client_groups, clients_leave_home(run))
+        .map(RunFinding::ClientGroups);
     Some((failure, evidence.into_iter().chain(groups).collect()))
 }
 

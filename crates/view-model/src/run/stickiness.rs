@@ -79,7 +79,7 @@ pub struct GroupFigures {
 
 impl GroupFigures {
     pub(crate) fn of_run(run: &RunView) -> Option<GroupFigures> {
-        if let Some(figures) = GroupFigures::of_homes(&run.client_groups, run.is_sticky()) {
+        if let Some(figures) = GroupFigures::of_homes(&run.client_groups, clients_leave_home(run)) {
             return Some(figures);
         }
         let kind = dividing_kind(run)
@@ -99,9 +99,9 @@ impl GroupFigures {
         })
     }
 
-    /// `None` unless the home nodes explain the groups. If clients `are_sticky`, they only began there.
-    pub(crate) fn of_homes(clients: &ClientGroups, are_sticky: bool) -> Option<GroupFigures> {
-        let preposition = if are_sticky { "from" } else { "on" };
+    /// `None` unless the home nodes explain the groups. Clients that `have_left` only began there.
+    pub(crate) fn of_homes(clients: &ClientGroups, have_left: bool) -> Option<GroupFigures> {
+        let preposition = if have_left { "from" } else { "on" };
         let kind = clients.dividing_kind()?;
         let requests = clients.dividing_requests()?;
         let groups = clients.groups_of(requests).iter().map(|group| {
@@ -199,6 +199,11 @@ impl<'a> Place<'a> {
             Place::Nodes(names) => format!(" on {}", join_with_and(names)),
         }
     }
+}
+
+/// Whether a redirect takes all further requests of a client to the leader.
+pub(crate) fn clients_leave_home(run: &RunView) -> bool {
+    run.is_sticky() && run.file.plan.read_from.is_none()
 }
 
 pub(crate) fn is_often_redirected(run: &RunView, kind: OperationKind) -> bool {

@@ -13,7 +13,7 @@ use crate::comparison::finding::ComparisonFinding;
 use crate::comparison::input::HeadlineInput;
 use crate::run::routing::{NodeHandOvers, differ_in_routing};
 use crate::run::slowness_cause::SlownessCause;
-use crate::run::stickiness::{GroupFigures, dividing_kind, nothing_redirects};
+use crate::run::stickiness::{GroupFigures, clients_leave_home, dividing_kind, nothing_redirects};
 
 /// It is about the load of the verdict. Differences within the noise have no cause.
 pub(super) fn find_cause_of_change<'a>(
@@ -111,9 +111,9 @@ pub(super) fn find_client_groups(input: HeadlineInput<'_>) -> Vec<ComparisonFind
 
 fn find_groups_in(input: HeadlineInput<'_>, group: usize) -> Option<ComparisonFinding<'_>> {
     let repeats = Vec::from_iter(input.runs_of(ONLY_ROW, group));
-    let are_sticky = repeats.iter().any(|run| run.is_sticky());
+    let have_left = repeats.iter().any(|run| clients_leave_home(run));
     let clients = &input.table.cells[ONLY_ROW][group].clients;
-    if let Some(figures) = GroupFigures::of_homes(clients, are_sticky) {
+    if let Some(figures) = GroupFigures::of_homes(clients, have_left) {
         return Some(ComparisonFinding::ClientGroups { group, is_of_one_repeat: false, figures });
     }
     let run = repeats.first()?;
