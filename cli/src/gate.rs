@@ -21,6 +21,8 @@ use fwit_quantities::sample::RequestOutcome::{Conflict, NotFound};
 use fwit_quantities::statistic::Statistic;
 use fwit_quantities::units::Micros;
 use fwit_run_file::flows::FlowResult;
+use fwit_view_model::answer::run_headline;
+use fwit_view_model::findings::HeadlinePlace;
 use fwit_view_model::run::messages;
 use serde_json::{Map, Value, json};
 
@@ -196,7 +198,7 @@ pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
     let cleanup = run.file.cleanup.iter();
     let left_behind = cleanup.flat_map(|it| it.remaining.iter().chain(&it.left_behind));
     json!({
-        "answer": fwit_view_model::answer::Answer::of_run(run).headline.text,
+        "answer": run_headline(run, HeadlinePlace::Alone).to_line(),
         "requests": {
             "issued": total.issued,
             "errors": total.errors(),

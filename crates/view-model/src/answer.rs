@@ -4,7 +4,9 @@ use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::run::view::RunView;
 
 use crate::caveat_lines::Caveats;
-use crate::findings::{FilteredRun, Finding, Findings, Focus, Results, rank_findings};
+use crate::findings::{
+    FilteredRun, Finding, Findings, Focus, HeadlinePlace, Results, rank_findings,
+};
 use crate::headline::Headline;
 use crate::run::endpoints::EndpointLabels;
 use crate::wording::{Names, describe_caveats, describe_finding};
@@ -58,8 +60,6 @@ impl Answer {
     }
 }
 
-/// For a list of runs, which has no room for the load generator's delay.
-pub fn run_headline(run: &RunView) -> String {
-    let run = FilteredRun { states_delay: false, ..FilteredRun::whole(run) };
-    Answer::new(Results::Run(run)).headline.text
+pub fn run_headline(run: &RunView, place: HeadlinePlace) -> Headline {
+    Answer::new(Results::Run(FilteredRun { place, ..FilteredRun::whole(run) })).headline
 }

@@ -14,7 +14,7 @@ use fwit_analysis::run::view::RunView;
 
 use self::live::LiveFinding;
 pub use self::live::LiveRun;
-pub use self::run::FilteredRun;
+pub use self::run::{FilteredRun, HeadlinePlace};
 use crate::caveat::{Caveat, CaveatSet};
 use crate::comparison::caveats::find_caveats_of_list;
 use crate::comparison::finding::ComparisonFinding;

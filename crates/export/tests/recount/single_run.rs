@@ -6,6 +6,7 @@ use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_view_model::answer::run_headline;
 use fwit_view_model::document::run::run_document;
 use fwit_view_model::document::{Block, ChartPanel, DocumentTable, MetricTile, RunFilters};
+use fwit_view_model::findings::HeadlinePlace;
 
 use super::*;
 
@@ -98,7 +99,7 @@ fn check_tile(tile: &MetricTile, shown: &str, log: &Log, filter: &Filter) {
 
 fn check_headline_and_node_load(run: &RunView, log: &Log) {
     let all = log.count(&Filter::default());
-    let headline = run_headline(run);
+    let headline = run_headline(run, HeadlinePlace::List).text;
     let error_share = all.share(all.errors());
     if !headline.starts_with("Most errors are at") {
         assert_eq!(headline.contains("of the requests failed"), error_share > 0.05, "{headline}");

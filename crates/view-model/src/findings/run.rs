@@ -8,6 +8,7 @@ use crate::caveat::{Caveat, CaveatSet};
 use crate::charts::time_series_measure;
 use crate::run::browser::BrowserLimits;
 use crate::run::caveats::{RunCaveat, find_own};
+use crate::run::checks::CheckProblem;
 use crate::run::finding::RunFinding;
 use crate::run::lasting_change::{largest_lasting_change, latencies_of_phases, shown_fault};
 use crate::run::ranking::{find_failed_check, problems_beside_verdict, rank_run_findings};
@@ -20,8 +21,17 @@ pub struct FilteredRun<'a> {
     pub is_of_one_node: bool,
     pub measure: Measure,
     pub percentile: Percentile,
-    /// Whether a large delay of the load generator is stated beside a latency.
-    pub states_delay: bool,
+    pub place: HeadlinePlace,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HeadlinePlace {
+    /// Beside the caveats and the checks.
+    Document,
+    /// It has no room for the load generator's delay.
+    List,
+    /// Nothing beside it says that a check did not pass.
+    Alone,
 }
 
 impl<'a> FilteredRun<'a> {
@@ -32,7 +42,7 @@ impl<'a> FilteredRun<'a> {
             is_of_one_node: false,
             measure: Measure::Cluster,
             percentile: Percentile::P50,
-            states_delay: true,
+            place: HeadlinePlace::Document,
         }
     }
 }
@@ -97,7 +107,7 @@ fn list_lines(filtered: FilteredRun<'_>) -> Vec<Line<'_>> {
     if whole.file.capacity.is_some() && !is_whole {
         lines.push(Line::new(whole, rank_run_findings(whole, None).verdict));
     }
-    let delay = large_client_delay(selected).filter(|_| filtered.states_delay);
+    let delay = large_client_delay(selected).filter(|_| filtered.place != HeadlinePlace::List);
     let ranked = rank_run_findings(selected, delay);
     let verdict = match ranked.verdict {
         _ if measure != Measure::Cluster && ranked.states_only_medians => {
@@ -120,6 +130,13 @@ fn list_lines(filtered: FilteredRun<'_>) -> Vec<Line<'_>> {
     let causes = ranked.causes.into_iter().chain(lasting.map(RunFinding::LastingChange));
     lines.push(Line::new(selected, causes));
     lines.retain(|line| !line.findings.is_empty());
+    let names_check = lines.first().is_some_and(|line| line.findings[0].is_failed_check());
+    if filtered.place == HeadlinePlace::Alone
+        && !names_check
+        && let Some(problem) = CheckProblem::find(&whole.file.checks)
+    {
+        lines.insert(0, Line::new(whole, [RunFinding::Check(problem)]));
+    }
     lines
 }
 

@@ -130,7 +130,7 @@ impl PublishedRunEntry {
             bytes: file_size_bytes,
             started_at: view.file.started_at.clone(),
             about: describe_run(view),
-            headline: crate::answer::run_headline(view),
+            headline: crate::answer::run_headline(view, crate::findings::HeadlinePlace::List).text,
             thumbnail: distribution_thumbnail(view),
             experiment: false,
         }

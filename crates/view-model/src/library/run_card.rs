@@ -10,6 +10,7 @@ use super::card::{
     CARD_VERSION, LibraryCard, LibraryCardKind, describe_hosts, plan_search_text, test_of_run,
 };
 use crate::answer::run_headline;
+use crate::findings::HeadlinePlace;
 use crate::run::capacity::step_near_capacity;
 
 impl LibraryCard {
@@ -24,7 +25,7 @@ impl LibraryCard {
         let card = LibraryCard {
             kind: LibraryCardKind::Run,
             about: String::new(),
-            headline: run_headline(view),
+            headline: run_headline(view, HeadlinePlace::List).text,
             version: CARD_VERSION,
             id: view.file.id.clone(),
             name: view.file.name.clone(),
