@@ -5,11 +5,13 @@ use fwit_analysis::run::view::RunView;
 
 use crate::caveat_lines::Caveats;
 use crate::findings::{
-    FilteredRun, Finding, Findings, Focus, HeadlinePlace, Results, rank_findings,
+    self, FilteredRun, Finding, Findings, Focus, HeadlinePlace, Results, rank_findings,
 };
 use crate::headline::Headline;
 use crate::run::endpoints::EndpointLabels;
-use crate::wording::{Names, describe_caveats, describe_finding};
+use crate::wording::{
+    Describe, Names, describe_caveats, describe_finding, describe_finding_of_run,
+};
 
 #[derive(Debug)]
 pub struct Answer {
@@ -29,30 +31,41 @@ impl Answer {
     }
 
     pub fn of_run(run: &RunView) -> Answer {
-        Answer::new(Results::Run(FilteredRun::whole(run)))
+        Answer::of_filtered_run(FilteredRun::whole(run))
+    }
+
+    /// Apart from [`Answer::new`], so that the first chart of a link does not wait for the code of
+    /// comparisons.
+    pub(crate) fn of_filtered_run(run: FilteredRun) -> Answer {
+        let labels = EndpointLabels::new(&[run.whole]);
+        Answer::from_findings(findings::run::rank(run), &describe_finding_of_run, &labels)
     }
 
     /// If it `is_for_page`, the caveats are beside the headline, so that on repeats stands for
     /// “(unconfirmed)”.
     pub(crate) fn build(results: Results, is_for_page: bool) -> Answer {
-        let Findings { leading, caveats, of_selection, focus } = rank_findings(results);
-        let lacks_repeats = caveats.has(Cause::Unrepeated) || caveats.has(Cause::SingleRuns);
+        let findings = rank_findings(results);
+        let lacks_repeats =
+            [Cause::Unrepeated, Cause::SingleRuns].iter().any(|cause| findings.caveats.has(*cause));
         let names = Names { omits_mark: is_for_page && lacks_repeats, ..Names::of(results) };
-        let sentences = Vec::from_iter(leading.iter().map(|it| describe_finding(it, names)));
+        let labels = match results {
+            Results::Trend(trend) => &trend.labels,
+            _ => &EndpointLabels::new(names.whole_runs),
+        };
+        Answer::from_findings(findings, &|finding| describe_finding(finding, names), labels)
+    }
+
+    fn from_findings(findings: Findings, describe: Describe, labels: &EndpointLabels) -> Answer {
+        let Findings { leading, caveats, of_selection, focus } = findings;
+        let sentences = Vec::from_iter(leading.iter().map(describe));
         let stated =
             leading.iter().zip(&sentences).filter(|(it, _)| matches!(it, Finding::Caveat(_)));
-        let of_runs = EndpointLabels::new(names.whole_runs);
-        let labels = match results {
-            Results::Run(run) => &EndpointLabels::new(&[run.whole]),
-            Results::Trend(trend) => &trend.labels,
-            _ => &of_runs,
-        };
         Answer {
             headline: Headline {
                 is_failure: leading.first().is_some_and(Finding::is_failed_check),
                 ..sentences.iter().flatten().map(|sentence| labels.apply_to(sentence)).collect()
             },
-            caveats: describe_caveats(caveats, names),
+            caveats: describe_caveats(caveats, describe),
             caveats_in_headline: stated.filter_map(|(_, sentence)| sentence.clone()).collect(),
             of_selection: of_selection.map(|index| sentences[..index].iter().flatten().count()),
             focus,
@@ -61,5 +74,5 @@ impl Answer {
 }
 
 pub fn run_headline(run: &RunView, place: HeadlinePlace) -> Headline {
-    Answer::new(Results::Run(FilteredRun { place, ..FilteredRun::whole(run) })).headline
+    Answer::of_filtered_run(FilteredRun { place, ..FilteredRun::whole(run) }).headline
 }

@@ -23,10 +23,9 @@ use crate::comparison::ranking::rank_listed;
 use crate::library::trend::{PlanChange, RunTrend};
 use crate::run::finding::RunFinding;
 
-/// Whatever has a headline.
+/// Whatever has a headline, besides a [`FilteredRun`].
 #[derive(Clone, Copy, Debug)]
 pub enum Results<'a> {
-    Run(FilteredRun<'a>),
     Live(LiveRun<'a>),
     Comparison(HeadlineInput<'a>, ShownFigures),
     /// The runs of the input are the variants' periods together.
@@ -96,7 +95,6 @@ pub struct Focus {
 
 pub(crate) fn rank_findings(results: Results<'_>) -> Findings<'_> {
     match results {
-        Results::Run(run) => run::rank(run),
         Results::Live(run) => live::rank(run),
         Results::Comparison(input, shown) => comparison::rank_runs(input, shown),
         Results::Experiment(input, view) => comparison::rank_variants(input, view),

@@ -11,7 +11,7 @@ mod run_caveats;
 use fwit_analysis::grouping::GroupRow;
 use fwit_analysis::run::view::RunView;
 
-use crate::caveat::CaveatSet;
+use crate::caveat::{Caveat, CaveatSet};
 use crate::caveat_lines::Caveats;
 use crate::findings::{Finding, Results};
 
@@ -43,19 +43,28 @@ impl<'a> Names<'a> {
     }
 }
 
+pub(crate) type Describe<'a> = &'a dyn Fn(&Finding) -> Option<String>;
+
 /// `None` if it adds nothing.
 pub(crate) fn describe_finding(finding: &Finding, names: Names) -> Option<String> {
     match finding {
-        Finding::OfRun(run, finding) => run::describe(run, finding),
+        Finding::OfRun(..) => describe_finding_of_run(finding),
         Finding::OfLiveRun(finding) => Some(live::describe(finding)),
         Finding::OfComparison(finding) => comparison::describe(finding, names),
         Finding::Caveat(caveat) => caveats::describe(caveat, names),
     }
 }
 
-pub(crate) fn describe_caveats(caveats: CaveatSet, names: Names) -> Caveats {
-    let lines = caveats.into_caveats().filter_map(|caveat| {
-        Some((caveat.cause(), describe_finding(&Finding::Caveat(caveat), names)?))
-    });
-    lines.collect()
+/// The part of [`describe_finding`] that one finished run needs. `None` for other findings.
+pub(crate) fn describe_finding_of_run(finding: &Finding) -> Option<String> {
+    match finding {
+        Finding::OfRun(run, finding) => run::describe(run, finding),
+        Finding::Caveat(caveat) => caveats::describe_of_run(caveat),
+        Finding::OfLiveRun(_) | Finding::OfComparison(_) => None,
+    }
+}
+
+pub(crate) fn describe_caveats(caveats: CaveatSet, describe: Describe) -> Caveats {
+    let line_of = |caveat: Caveat| Some((caveat.cause(), describe(&Finding::Caveat(caveat))?));
+    caveats.into_caveats().filter_map(line_of).collect()
 }

@@ -41,7 +41,7 @@ use crate::charts::capacity::latency_by_rate_chart;
 use crate::charts::over_time::TimeCharts;
 use crate::charts::timeline_marks::TimelineMarks;
 use crate::comparison::compared_runs::RunStyle;
-use crate::findings::{FilteredRun, Results};
+use crate::findings::FilteredRun;
 use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
 use crate::page::view_state::ResultTab;
 use crate::run::capacity::{format_failed_rate, format_sustained_rate, step_near_capacity};
@@ -111,14 +111,13 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
 /// The document without its tabs.
 pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     let shown = ShownRun::new(run, filters);
-    let Answer { mut headline, caveats, of_selection, .. } =
-        Answer::new(Results::Run(FilteredRun {
-            selected: (!shown.selection.is_whole_run()).then_some(shown.selected),
-            is_of_one_node: shown.selection.nodes.len() == 1,
-            measure: shown.measure,
-            percentile: shown.percentile,
-            ..FilteredRun::whole(run)
-        }));
+    let Answer { mut headline, caveats, of_selection, .. } = Answer::of_filtered_run(FilteredRun {
+        selected: (!shown.selection.is_whole_run()).then_some(shown.selected),
+        is_of_one_node: shown.selection.nodes.len() == 1,
+        measure: shown.measure,
+        percentile: shown.percentile,
+        ..FilteredRun::whole(run)
+    });
     if let Some(sentence) = of_selection.and_then(|index| headline.sentence_mut(index)) {
         name_filter(sentence, &shown.selection, &[run]);
     }

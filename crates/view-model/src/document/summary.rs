@@ -34,7 +34,7 @@ use crate::run::ranking::{RankedRun, problems_beside_verdict, rank_run_findings}
 use crate::run::verification::RemainingData;
 use crate::run::{messages, subscribers};
 use crate::tone::ColorTone;
-use crate::wording::{Names, describe_caveats, describe_finding};
+use crate::wording::{describe_caveats, describe_finding_of_run};
 
 /// The parts of a summary, in order. A histogram may go between the first two.
 #[derive(Debug)]
@@ -50,7 +50,7 @@ pub fn run_summary(run: &RunView) -> RunSummary {
     let facts = run_setup_facts(run).into_iter().map(|fact| fact.text).collect();
     let ranked = rank_run_findings(run, large_client_delay(run));
     let caveats = find_caveats_beside(run, ranked.verdict.iter().chain(&ranked.causes));
-    let caveats = describe_caveats(caveats, Names::default());
+    let caveats = describe_caveats(caveats, &describe_finding_of_run);
     RunSummary {
         head: Document {
             notes: finding_blocks(run, ranked, &caveats),
@@ -65,7 +65,7 @@ pub fn run_summary(run: &RunView) -> RunSummary {
 fn finding_blocks<'a>(run: &'a RunView, ranked: RankedRun<'a>, caveats: &Caveats) -> Vec<Block> {
     let line_of = |findings: Vec<RunFinding<'a>>| {
         let findings = findings.into_iter().map(|finding| Finding::OfRun(run, finding));
-        join_sentences(findings.filter_map(|it| describe_finding(&it, Names::default())))
+        join_sentences(findings.filter_map(|it| describe_finding_of_run(&it)))
     };
     let mut blocks = Vec::new();
     if let Some(limit) = caveats.line(Cause::Browser).cloned() {

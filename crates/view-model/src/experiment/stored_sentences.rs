@@ -7,7 +7,7 @@ use fwit_analysis::experiment::view::ExperimentView;
 
 use super::experiment_headline;
 use crate::caveat::Caveat;
-use crate::wording::{Names, describe_caveats};
+use crate::wording::{Names, describe_caveats, describe_finding};
 
 /// Gives both the comparisons with their sentences. Every file that is saved passes through here.
 pub fn with_sentences(
@@ -30,7 +30,8 @@ pub fn list_warnings(view: &ExperimentView) -> Vec<String> {
 fn describe(view: &ExperimentView, caveats: &[ExperimentCaveat]) -> Vec<String> {
     let groups = &Vec::from_iter(view.variants.iter().map(|variant| variant.name.clone()));
     let caveats = caveats.iter().map(Caveat::OfExperiment).collect();
-    describe_caveats(caveats, Names { groups, ..Names::default() }).lines()
+    let names = Names { groups, ..Names::default() };
+    describe_caveats(caveats, &|caveat| describe_finding(caveat, names)).lines()
 }
 
 /// That of the experiment without its other variants.

@@ -60,7 +60,7 @@ impl<'a> Line<'a> {
     }
 }
 
-pub(super) fn rank(filtered: FilteredRun<'_>) -> Findings<'_> {
+pub(crate) fn rank(filtered: FilteredRun<'_>) -> Findings<'_> {
     /// The headline has room for so many.
     const LEADING_LINES: usize = 2;
     let FilteredRun { whole, measure, .. } = filtered;

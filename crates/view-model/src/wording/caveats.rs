@@ -22,17 +22,12 @@ use crate::run::read_routing::StaleReads;
 pub(super) fn describe(caveat: &Caveat, names: Names) -> Option<String> {
     let count_runs = |count: &usize| format_count_with_noun(*count as u64, "run");
     Some(match caveat {
-        Caveat::OfRun(run, caveat) => run_caveats::describe(run, caveat)?,
+        Caveat::OfRun(..)
+        | Caveat::Browser(_)
+        | Caveat::BlendedGroups
+        | Caveat::GroupsOfWholeRun => describe_of_run(caveat)?,
         Caveat::OfExperiment(caveat) => experiment_caveats::describe(caveat, names.groups)?,
-
-        Caveat::Browser(limits) => describe_browser_limits(*limits),
         Caveat::StaleReads(groups) => describe_stale_reads(groups),
-        Caveat::BlendedGroups => "Some clients are much faster than others, so a median of all \
-            says little. Their groups need the cluster latency of all nodes, and the same home nodes."
-            .into(),
-        Caveat::GroupsOfWholeRun => "The medians of the groups of clients are those of the whole \
-            run. Older files and long links don't have them for single seconds."
-            .into(),
 
         Caveat::InRun { run, caveat } => {
             let line = run_caveats::describe(names.whole_runs[*run], caveat)?;
@@ -63,7 +58,9 @@ pub(super) fn describe(caveat: &Caveat, names: Names) -> Option<String> {
             let cause = &names.whole_runs[*run].file.traffic.unsent_cause;
             format!("In “{}”, {unsent}: {cause}.", names.runs[*run])
         }
-        Caveat::Redirects { run, chain } => run_caveats::describe_redirects(&names.runs[*run], chain),
+        Caveat::Redirects { run, chain } => {
+            run_caveats::describe_redirects(&names.runs[*run], chain)
+        }
         Caveat::FromLink { run } => {
             let omitted = omitted_data_message(&names.whole_runs[*run].file.left_out);
             format!("“{}” is from a link. {omitted}", names.runs[*run])
@@ -78,7 +75,8 @@ pub(super) fn describe(caveat: &Caveat, names: Names) -> Option<String> {
             format!("Such responses are usually cheaper: {}.", miss.describe(""))
         }
         Caveat::Errors(share, error) => {
-            let end = error.map_or(".".into(), |it| format!(", most often with: {}", quote_error(it)));
+            let end =
+                error.map_or(".".into(), |it| format!(", most often with: {}", quote_error(it)));
             format!("Up to {} of the requests failed{end}", format_percent(*share))
         }
         Caveat::OtherLeaders(by_run) => format!("The leaders were {}.", describe_leaders(by_run)),
@@ -100,7 +98,10 @@ pub(super) fn describe(caveat: &Caveat, names: Names) -> Option<String> {
         }
         Caveat::NoPercentile(it) => format!("These runs have no {}.", percentile_label(*it)),
         Caveat::FailedRuns(count) => {
-            format!("Most requests failed in {}, of which only the errors count.", count_runs(count))
+            format!(
+                "Most requests failed in {}, of which only the errors count.",
+                count_runs(count)
+            )
         }
         Caveat::FewRepeats { advice, .. } => describe_advice(*advice),
         Caveat::ClientDelay { generator, delay_us, has_advice } => {
@@ -124,6 +125,21 @@ pub(super) fn describe(caveat: &Caveat, names: Names) -> Option<String> {
             format!("Left out: {} without comparable figures.", count_runs(count))
         }
         Caveat::SomeSimulated => "Simulated runs say nothing of a real cluster.".into(),
+    })
+}
+
+/// `None` for those that no single run has.
+pub(super) fn describe_of_run(caveat: &Caveat) -> Option<String> {
+    Some(match caveat {
+        Caveat::OfRun(run, caveat) => run_caveats::describe(run, caveat)?,
+        Caveat::Browser(limits) => describe_browser_limits(*limits),
+        Caveat::BlendedGroups => "Some clients are much faster than others, so a median of all \
+            says little. Their groups need the cluster latency of all nodes, and the same home nodes."
+            .into(),
+        Caveat::GroupsOfWholeRun => "The medians of the groups of clients are those of the whole \
+            run. Older files and long links don't have them for single seconds."
+            .into(),
+        _ => return None,
     })
 }
 
