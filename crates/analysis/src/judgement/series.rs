@@ -17,7 +17,7 @@ use super::samples::Samples;
 use super::statistic::{Scope, Statistic};
 use super::work::ResponseCounts;
 use crate::grouping::Grouping;
-use crate::run::view::{Measure, RunView};
+use crate::run::view::{Measure, Percentile, PercentileVisibility, RunView, percentile_visibility};
 
 pub use fwit_stats::steps::MIN_SERIES_LENGTH;
 
@@ -40,14 +40,24 @@ impl RunFigures {
         self.rate_per_s
     }
 
+    /// Whether this percentile of all requests rests on few samples.
+    pub fn is_rough(&self, percentile: Percentile) -> bool {
+        let count = self.profile.responses.total.ended();
+        percentile_visibility(percentile.quantile(), count) == PercentileVisibility::Greyed
+    }
+
     pub fn new(run: &RunView, measure: Measure) -> RunFigures {
         if let Some(search) = &run.file.capacity {
             let rate_per_s = search.sustained_step().map(|step| step.delivered_per_s());
             return RunFigures { rate_per_s, ..RunFigures::default() };
         }
         let value = |statistic, scope| {
-            let found = Metric::new(statistic, scope).value_in(run, measure)?;
-            found.has_enough_samples.then_some(found.value)
+            let metric = Metric::new(statistic, scope);
+            let found = metric.value_in(run, measure)?;
+            // The scatter between runs covers the noise of a rough tail. Single operations are too
+            // many for that.
+            let is_main_tail = metric.is_tail() && metric.scope == Scope::All;
+            (found.has_enough_samples || is_main_tail).then_some(found.value)
         };
         let mut profile = RunProfile::from_run(run, measure);
         // A trend has only what libraries store, and a comparison must find the same steps.

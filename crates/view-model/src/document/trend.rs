@@ -158,8 +158,11 @@ fn run_row(trend: &RunTrend, index: usize, has_links: bool) -> Vec<TableCell> {
     }
 
     let rate = format_three_significant_digits(card.rate_per_s);
-    let [p50, p95, p99] = [card.p50_us, card.p95_us, card.p99_us]
-        .map(|us| us.map_or("–".into(), |us| format_ms(us as f64)));
+    let [p50, p95, p99] = [Percentile::P50, Percentile::P95, Percentile::P99].map(|percentile| {
+        let mark = if card.figures.is_rough(percentile) { "≈" } else { "" };
+        let us = card.value_of(percentile.statistic());
+        us.map_or("–".into(), |us| format!("{mark}{}", format_ms(us)))
+    });
     let has_error_column = trend.measured_runs().any(|other| !other.card.error_count().is_zero());
     let errors = if has_error_column {
         card.error_count().qualify(format_number(&error_metric(), card.error_share))
@@ -251,6 +254,25 @@ mod tests {
             assert!(still_slow.headline.text.starts_with("Since “Run 6”"), "{still_slow:?}");
             assert!(still_slow.board[0].tiles[0].change.is_some());
         }
+    }
+
+    #[test]
+    fn a_rough_tail_has_its_steps_and_its_mark() {
+        // Of 400 requests, fewer than 20 are slow, so only the rough p99 shows them.
+        let with_tail = |ms| {
+            let latencies_ms =
+                |t_s, _| [vec![20; 19], vec![if t_s < 8 { ms } else { 20 }]].concat();
+            card_of(&sample_run_file("a", 10, latencies_ms))
+        };
+        let document = document_of([25, 25, 25, 25, 25, 300, 300, 300].map(with_tail));
+        assert!(
+            document.headline.text.starts_with("Since “Run 6”: p99"),
+            "{:?}",
+            document.headline
+        );
+        let Block::Table(table) = &document.sections[0].blocks[0] else { panic!("no table") };
+        let marked = table.rows[0].iter().filter(|cell| cell.text.starts_with('≈'));
+        assert_eq!(Vec::from_iter(marked.map(|cell| cell.text.as_str())), ["≈300"]);
     }
 
     #[test]
