@@ -201,8 +201,8 @@ impl RunTrend {
         let step = self.steps.last()?;
         let latest = &self.runs[self.end_of_series(step)?];
         let value_of = |judged: &JudgedMetric| latest.value_of(&judged.estimate.metric);
-        let first = step.conclusion().findings().next()?;
-        let mut findings = step.conclusion().findings();
+        let first = step.conclusion().claims().next()?;
+        let mut findings = step.conclusion().claims();
         let are_back = findings.all(|it| value_of(it).is_none_or(|value| is_back(it, value)));
         Some((first, value_of(first)?)).filter(|_| are_back)
     }
