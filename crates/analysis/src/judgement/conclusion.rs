@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::evidence::{Basis, Reason, Role};
 use super::judge::{Certainty, JudgedMetric, Judgement, Outcome, is_large_change};
+use super::metric::Metric;
 use super::statistic::{Scope, Statistic};
 
 /// Of many operations, some are slower by chance. An unproven one is named from this factor on.
@@ -178,17 +179,9 @@ impl<'a> Conclusion<'a> {
         Conclusion::limit_equivalence(judgements)
     }
 
-    /// “No clear difference” needs enough samples for the p95. A p90 misses too much of the tail.
     fn undecided(judgements: &[&'a Judgement]) -> Conclusion<'a> {
-        let broad = judgements.iter().flat_map(|it| it.all()).filter(|it| it.is_broad());
-        let tails = broad.map(|it| &it.estimate).filter(|it| it.metric.is_tail());
-        let (thin, supported): (Vec<_>, Vec<_>) =
-            tails.partition(|tail| tail.basis == Basis::TooFewSamples);
-        let has_answer = supported.iter().any(|tail| tail.metric.statistic != Statistic::P90);
-        match thin.first().filter(|_| !has_answer) {
-            Some(tail) => Conclusion::TooFewRequests(Some(tail.metric.statistic)),
-            None => Conclusion::Undecided,
-        }
+        let tail = find_unanswered_tail(judgements);
+        tail.map_or(Conclusion::Undecided, |tail| Conclusion::TooFewRequests(Some(tail.statistic)))
     }
 
     fn find_objection(judgement: &'a Judgement) -> Option<Conclusion<'a>> {
@@ -413,6 +406,17 @@ fn broaden_in_sweep<'a>(
         other.estimate.metric.operation().is_none()
             && (is_shared || 2.0 * other.estimate.size() >= finding.estimate.size())
     }))
+}
+
+/// The tail that has too few samples, unless the p95 or a higher one has enough. A p90 misses too
+/// much of the tail.
+pub(super) fn find_unanswered_tail<'a>(judgements: &[&'a Judgement]) -> Option<&'a Metric> {
+    let broad = judgements.iter().flat_map(|it| it.all()).filter(|it| it.is_broad());
+    let tails = broad.map(|it| &it.estimate).filter(|it| it.metric.is_tail());
+    let (thin, supported): (Vec<_>, Vec<_>) =
+        tails.partition(|tail| tail.basis == Basis::TooFewSamples);
+    let has_answer = supported.iter().any(|tail| tail.metric.statistic != Statistic::P90);
+    thin.first().filter(|_| !has_answer).map(|tail| &tail.metric)
 }
 
 pub(super) fn most_important<'a>(

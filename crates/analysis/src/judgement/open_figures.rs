@@ -1,6 +1,6 @@
 //! Finds the figures that a conclusion leaves open.
 
-use super::conclusion::Conclusion;
+use super::conclusion::{Conclusion, find_unanswered_tail};
 use super::evidence::Basis;
 use super::judge::{JudgedMetric, Judgement};
 use super::metric::Metric;
@@ -46,7 +46,12 @@ impl<'a> OpenFigures<'a> {
             _ => {
                 let named = Vec::from_iter(conclusion.findings().cloned());
                 let tail = judgement.doubtful_tail_besides(&named);
-                tail.map(OpenFigures::Unproven).or_else(|| find_masked(judgement))
+                // A gain is not called one without a word on its tail.
+                let is_gain = conclusion.claims().next().is_some() && !conclusion.has_cost();
+                let thin = find_unanswered_tail(&[judgement]).filter(|_| is_gain);
+                tail.map(OpenFigures::Unproven)
+                    .or_else(|| thin.map(|tail| OpenFigures::ThinTails(vec![tail])))
+                    .or_else(|| find_masked(judgement))
             }
         }
     }
