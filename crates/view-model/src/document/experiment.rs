@@ -182,11 +182,11 @@ fn statistics_sections(view: &ExperimentView, compared: &[ComparedVariant]) -> V
 }
 
 /// `has_corrected_p_values`: whether p-values are corrected for the number of rows.
+/// The table has the levels of `variant` and of the baseline, if it is set.
 fn statistics_table(
     label: String,
-    variant_names: Sides<&str>,
+    variant: Option<ComparedVariant>,
     metrics: &[ReportedMetric],
-    values_of: &dyn Fn(&ReportedMetric) -> Sides<TableCell>,
     has_corrected_p_values: bool,
 ) -> Block {
     let with_method = |text: String, method: statistical_methods::StatisticalMethod| TableCell {
@@ -195,7 +195,6 @@ fn statistics_table(
     };
     let rows = metrics.iter().map(|reported| {
         let m = &reported.tests;
-        let Sides { baseline, candidate } = values_of(reported);
         let [change, interval] = change_cells(reported);
         let p = match has_corrected_p_values {
             _ if !m.are_p_values_valid => "no longer valid".into(),
@@ -204,10 +203,8 @@ fn statistics_table(
         };
         let equivalence =
             m.p_equivalence.filter(|_| m.are_p_values_valid).map_or("–".into(), format_p_value);
-        table_row![
+        let mut cells = table_row![
             label_of_metric(reported.metric()),
-            baseline,
-            candidate,
             change.text,
             interval.text,
             p,
@@ -217,13 +214,12 @@ fn statistics_table(
                 statistical_methods::TOST
             ),
             verdict_cell(reported),
-        ]
+        ];
+        cells.splice(1..1, variant.into_iter().flat_map(|it| it.value_cells(reported)));
+        cells
     });
-    let mut heads = vec![
-        text_column("metric"),
-        number_column(variant_names.baseline),
-        number_column(variant_names.candidate),
-    ];
+    let mut heads = vec![text_column("metric")];
+    heads.extend(variant.into_iter().flat_map(|it| it.names()).map(number_column));
     let tests =
         [("change", 0), ("95 % CI", 1), ("p", 2), ("e-value", 3), ("margin (p of equivalence)", 4)];
     heads.extend(tests.map(|(name, priority)| number_column(name).with_hide_priority(priority)));
@@ -237,7 +233,7 @@ fn primary_test_blocks(variant: ComparedVariant) -> Vec<Block> {
     let blocks =
         tables.into_iter().filter(|(_, metrics)| !metrics.is_empty()).map(|(name, metrics)| {
             let label = format!("{name}, {}", variant.label());
-            statistics_table(label, variant.names(), metrics, &|it| variant.value_cells(it), true)
+            statistics_table(label, Some(variant), metrics, true)
         });
     blocks.collect()
 }
@@ -246,9 +242,7 @@ fn aa_control_blocks(variant: ComparedVariant) -> Vec<Block> {
     if variant.judged.control.is_empty() {
         return Vec::new();
     }
-    let values_of = |reported: &ReportedMetric| {
-        reported.judged.estimate.values.map(|it| format_value(reported.metric(), it).into())
-    };
+    // Each half has periods of both variants, so nobody has measured its level.
     vec![
         hint_block(
             "Neighbouring periods of one variant, analyzed in the same way. A difference here \
@@ -256,9 +250,8 @@ fn aa_control_blocks(variant: ComparedVariant) -> Vec<Block> {
         ),
         statistics_table(
             format!("A-A control, {}", variant.label()),
-            Sides::new("one half", "the other half"),
+            None,
             &variant.judged.control,
-            &values_of,
             true,
         ),
     ]
@@ -275,9 +268,8 @@ fn exploratory_metric_blocks(variant: ComparedVariant) -> Vec<Block> {
         ),
         statistics_table(
             format!("Further metrics, {}", variant.label()),
-            variant.names(),
+            Some(variant),
             &variant.judged.exploratory,
-            &|reported| variant.value_cells(reported),
             false,
         ),
     ]
