@@ -307,6 +307,10 @@ fn node_sections(view: &ExperimentView) -> Vec<Section> {
     let groups = runs
         .iter()
         .zip(&styles)
+        // Each period has its own clients, so slower periods would look like a group of them.
+        .filter(|(run, _)| {
+            !run.latency_groups.has_multiple_groups() || run.client_groups.has_groups()
+        })
         .flat_map(|(run, style)| latency_groups::group_blocks_with_heading(&style.name, run));
     let mut pictures = crate::charts::cluster::cluster_charts(&runs, &styles);
     // A variant's run has the clients of all its periods, so a picture would count them repeatedly.
