@@ -376,7 +376,8 @@ fn setup_blocks(view: &ExperimentView) -> Vec<Block> {
             if changes.is_empty() { "the plan as it is".into() } else { changes },
         )
     });
-    let settle = ("not measured".into(), format!("the first {} s of each period", view.settle_s));
+    let settle_s = (view.settle_s * 1e3).round() / 1e3;
+    let settle = ("not measured".into(), format!("the first {settle_s} s of each period"));
     let facts = variants.chain([("id".into(), view.id.clone()), settle]);
     let value_seed = view.variants.iter().find_map(|variant| variant.run.as_ref()?.file.value_seed);
     let facts = facts.chain(value_seed.map(|seed| ("value seed".into(), seed.to_string())));
