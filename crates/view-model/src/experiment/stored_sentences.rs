@@ -14,7 +14,8 @@ pub fn with_sentences(
     (mut file, mut view): (ExperimentFile, ExperimentView),
 ) -> (ExperimentFile, ExperimentView) {
     let sentences = Vec::from_iter((1..).zip(&view.judged.variants).map(|(variant, judged)| {
-        (headline_against_first(&view, variant), describe(&view, &judged.caveats))
+        let caveats = [&judged.caveats, &view.judged.caveats].map(|it| describe(&view, it));
+        (headline_against_first(&view, variant), caveats.concat())
     }));
     view.comparisons.set_sentences(sentences);
     file.comparisons.clone_from(&view.comparisons);
