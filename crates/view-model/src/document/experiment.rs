@@ -29,7 +29,7 @@ use super::{
     text_column,
 };
 use crate::answer::Answer;
-use crate::comparison::change::{ChangeDescription, format_value, label_of_metric};
+use crate::comparison::change::{ChangeDescription, label_of_metric};
 use crate::comparison::figures::Figures;
 use crate::experiment::{
     answer_of, change_cells, format_e_value, format_p_value, more_pairs_hint,
