@@ -142,6 +142,13 @@ fn experiment_summary(change: impl Fn(usize, &mut Request)) -> String {
     render_markdown_summary(&experiment_document(&view, Percentile::P50, BuiltTabs::All))
 }
 
+#[test]
+fn the_control_of_an_experiment_has_no_levels() {
+    let summary = summary_of_experiment(|_, request| request.latency_ms *= 3);
+    let (_, control) = summary.split_once("Each variant against itself").unwrap();
+    assert!(table_row(control, "metric").starts_with("| metric | change |"), "{control}");
+}
+
 fn table_row<'a>(summary: &'a str, metric: &str) -> &'a str {
     let row = summary.lines().find(|line| line.starts_with(&format!("| {metric}")));
     row.unwrap_or_else(|| panic!("no row for {metric}:\n{summary}"))

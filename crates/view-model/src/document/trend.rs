@@ -204,7 +204,7 @@ fn steps_table(trend: &RunTrend, has_links: bool) -> Block {
 mod tests {
     use fwit_analysis::run::sample::sample_run_file;
     use fwit_analysis::run::summary::build_run_view;
-    use fwit_analysis::run::view::RunFile;
+    use fwit_analysis::run::view::{LatencyBreakdown, RunFile};
     use serde_json::json;
 
     use super::*;
@@ -254,6 +254,17 @@ mod tests {
             assert!(still_slow.headline.text.starts_with("Since “Run 6”"), "{still_slow:?}");
             assert!(still_slow.board[0].tiles[0].change.is_some());
         }
+    }
+
+    #[test]
+    fn no_run_is_back_from_a_step_that_the_load_generator_could_explain() {
+        let delayed = |ms| {
+            let mut run = build_run_view(&sample_run_file("a", 10, |_, _| vec![ms; 20]));
+            run.total.parts = Some(LatencyBreakdown { page_us: 90e3, ..Default::default() });
+            LibraryCard::from_run(&run, 0)
+        };
+        let headline = document_of([23, 23, 23, 23, 23, 47, 47, 47, 47, 22].map(delayed)).headline;
+        assert!(headline.text.contains("“Run 6”: p50 changed, but"), "{headline:?}");
     }
 
     #[test]
