@@ -10,6 +10,7 @@ use std::path::Path;
 
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::RunView;
+use fwit_run_file::labels::UserLabels;
 use fwit_view_model::document::run::first_screen_document;
 use fwit_view_model::document::{BuiltTabs, Document, RunFilters};
 
@@ -72,4 +73,16 @@ fn findings_have_the_sentences_of_their_files() {
         }
         assert_eq!(found, fs::read_to_string(&output).unwrap(), "{}", input.display());
     }
+}
+
+#[test]
+fn a_changed_setting_does_not_take_the_place_of_an_open_tail() {
+    let input = include_str!("wording/gain-with-too-few-requests.in");
+    let mut runs = Vec::from_iter(input.split("run ").skip(1).map(parse_run));
+    for (run, tags) in runs.iter_mut().zip(["pool=20", "pool=5"]) {
+        run.file.labels = UserLabels::from_user_input(tags, "").unwrap();
+    }
+    let further = compare(&Vec::from_iter(&runs), BuiltTabs::All).headline.further;
+    assert!(further[0].starts_with("Too few requests"), "{further:?}");
+    assert!(further[1].starts_with("Changed: pool"), "{further:?}");
 }

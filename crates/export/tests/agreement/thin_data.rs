@@ -144,7 +144,7 @@ fn experiment_summary(change: impl Fn(usize, &mut Request)) -> String {
 
 #[test]
 fn the_control_of_an_experiment_has_no_levels() {
-    let summary = summary_of_experiment(|_, request| request.latency_ms *= 3);
+    let summary = experiment_summary(|_, request| request.latency_ms *= 3);
     let (_, control) = summary.split_once("Each variant against itself").unwrap();
     assert!(table_row(control, "metric").starts_with("| metric | change |"), "{control}");
 }
