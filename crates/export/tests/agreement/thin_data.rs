@@ -5,8 +5,8 @@ use fwit_analysis::experiment::analyze_experiment;
 use fwit_analysis::run::view::Percentile;
 use fwit_export::render_markdown_summary;
 use fwit_stats::random::RandomStream;
-use fwit_view_model::document::BuiltTabs;
 use fwit_view_model::document::experiment::experiment_document;
+use fwit_view_model::document::{Block, BuiltTabs, Document};
 
 use super::entry_points::{self, Statement};
 use super::{MAX_HEADLINE_WORDS, RUNS, count_words, record_run};
@@ -129,6 +129,10 @@ fn what_was_not_judged_is_not_called_equal() {
 
 /// The summary of an experiment with thin tails, in which `change` is applied to B's requests.
 fn experiment_summary(change: impl Fn(usize, &mut Request)) -> String {
+    render_markdown_summary(&document_of_experiment(change))
+}
+
+fn document_of_experiment(change: impl Fn(usize, &mut Request)) -> Document {
     let case = Case { regression: Regression::None, operations: 4, requests_per_s: SPARSE_PER_S };
     let run = |side, index| {
         let mut log = case.log(side, index, 10);
@@ -139,14 +143,17 @@ fn experiment_summary(change: impl Fn(usize, &mut Request)) -> String {
     };
     let [a, b] = [0, 1].map(|side| Vec::from_iter((0..RUNS).map(|index| run(side, index))));
     let view = analyze_experiment(&entry_points::experiment_file([&a, &b])).unwrap();
-    render_markdown_summary(&experiment_document(&view, Percentile::P50, BuiltTabs::All))
+    experiment_document(&view, Percentile::P50, BuiltTabs::All)
 }
 
 #[test]
 fn the_control_of_an_experiment_has_no_levels() {
-    let summary = experiment_summary(|_, request| request.latency_ms *= 3);
-    let (_, control) = summary.split_once("Each variant against itself").unwrap();
-    assert!(table_row(control, "metric").starts_with("| metric | change |"), "{control}");
+    let document = document_of_experiment(|_, request| request.latency_ms *= 3);
+    let control = document.sections.iter().find(|section| section.id == "control").unwrap();
+    let Block::Alternatives(_, variants) = &control.blocks[0] else { panic!("{control:?}") };
+    let Some(Block::Table(table)) = variants[0].1.last() else { panic!("{control:?}") };
+    assert_eq!([&table.headers[0].text, &table.headers[1].text], ["metric", "change"]);
+    assert!(table.rows.iter().all(|row| row.len() == table.headers.len()));
 }
 
 fn table_row<'a>(summary: &'a str, metric: &str) -> &'a str {

@@ -272,7 +272,7 @@ mod tests {
         // Of 400 requests, fewer than 20 are slow, so only the rough p99 shows them.
         let with_tail = |ms| {
             let latencies_ms =
-                |t_s, _| [vec![20; 19], vec![if t_s < 8 { ms } else { 20 }]].concat();
+                |t_s: u32, _: &str| [vec![20; 19], vec![if t_s < 8 { ms } else { 20 }]].concat();
             card_of(&sample_run_file("a", 10, latencies_ms))
         };
         let document = document_of([25, 25, 25, 25, 25, 300, 300, 300].map(with_tail));
