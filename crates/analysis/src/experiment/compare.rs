@@ -585,6 +585,8 @@ pub(super) mod tests {
         }
         assert!((judged.estimate.ratio - means.candidate / means.baseline).abs() < 1e-9);
         assert!((judged.estimate.ratio - tests.adjusted_ratio).abs() > 1e-6);
+        let json = serde_json::to_value(compared.json.primary_metrics()).unwrap();
+        assert_eq!(json[1]["ratio"], judged.estimate.ratio);
     }
 
     #[test]

@@ -117,9 +117,7 @@ struct MetricComparison {
     a: f64,
     /// Geometric mean over B's periods.
     b: f64,
-    /// The ratio of B to A: from the mean of two mean log ratios, one over the pairs in which A ran
-    /// first, one over those in which B did. With `difference`, it is `b / a`, which is
-    /// infinite (null in JSON) if only `a` is zero.
+    /// The change that tables and sentences show. It is infinite (null in JSON) if only `a` is zero.
     #[serde(with = "infinite_as_null")]
     ratio: f64,
     /// For a number that is zero in some periods, the test is on paired differences. `a` and `b`
@@ -196,7 +194,7 @@ impl MetricComparison {
             unit: tests.unit,
             a: tests.means.baseline,
             b: tests.means.candidate,
-            ratio: tests.adjusted_ratio,
+            ratio: estimate.ratio,
             difference: tests.difference,
             masked_by_delay: verdict.masked_by().is_some(),
             ratio_bound: verdict.bound(),
