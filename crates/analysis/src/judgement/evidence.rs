@@ -33,7 +33,8 @@ pub enum Role {
 /// What is known of an estimate's noise.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Basis {
-    /// Fewer than ten samples are above the percentile, and its bounds leave the change open.
+    /// Fewer than ten samples are above the percentile, and its bounds leave the change open. Or one
+    /// request could explain the change of a throughput.
     TooFewSamples,
     /// The interval, if there is one, covers only the noise within the runs.
     SingleRuns,

@@ -26,6 +26,9 @@ pub struct RunProfile {
     pub(super) latencies_include_failures: bool,
     #[serde(default)]
     pub(super) is_api: bool,
+    /// If a count ends the run: the share of its duration that its slowest request took. Otherwise 0.
+    #[serde(default)]
+    pub(super) slowest_request_share: f64,
     /// The rate and the stages of an open load, as JSON.
     pub(super) requested_rate: Option<String>,
     /// To which a tool has rounded its latencies, µs.
@@ -79,6 +82,12 @@ impl RunProfile {
             latencies_include_failures: run.latencies_include_failures()
                 && run.total.error_share() > MIN_ERROR_RISE,
             is_api: is_api(run),
+            slowest_request_share: match run.file.plan.load.has_count_limit() {
+                true => {
+                    run.total.cluster.max_us as f64 / (1e6 * run.file.window.measured_s).max(1.0)
+                }
+                false => 0.0,
+            },
             steps_by_flow: run
                 .file
                 .flows

@@ -3,7 +3,7 @@
 use fwit_quantities::sides::Sides;
 use fwit_stats::repeats::geometric_mean;
 
-use super::evidence::{Estimate, Reason};
+use super::evidence::{Basis, Estimate, Reason, Role};
 use super::generator_error::{GeneratorError, GeneratorProfile};
 use super::profile::RunProfile;
 use super::statistic::{Statistic, ValueLimit};
@@ -50,6 +50,7 @@ impl<'a> Samples<'a> {
             estimate.is_approximate = true;
         }
         self.allow_for_peaks(&mut estimate);
+        self.allow_for_last_response(&mut estimate);
         estimate.error = self.generator_error(&estimate);
         estimate
     }
@@ -82,6 +83,21 @@ impl<'a> Samples<'a> {
         estimate.values = nearest;
         estimate.ratio = ratio;
         estimate.is_lower_bound = true;
+    }
+
+    /// A run with a count lasts until its last response. A change of the throughput that one request
+    /// could explain is no finding.
+    fn allow_for_last_response(&self, estimate: &mut Estimate) {
+        let ([baseline], [candidate]) = (&self.baseline[..], &self.candidate[..]) else { return };
+        let slower = if estimate.ratio < 1.0 { candidate } else { baseline };
+        let factor = estimate.ratio.max(1.0 / estimate.ratio);
+        let limit = 1.0 + estimate.metric.margin;
+        if estimate.metric.statistic == Statistic::Throughput
+            && factor > limit
+            && factor * (1.0 - slower.slowest_request_share) <= limit
+        {
+            (estimate.basis, estimate.role) = (Basis::TooFewSamples, Role::Supplementary);
+        }
     }
 
     fn generator_error(&self, estimate: &Estimate) -> GeneratorError {

@@ -589,6 +589,23 @@ fn a_run_that_lacks_a_part_is_not_called_faster() {
 }
 
 #[test]
+fn a_slow_last_request_is_no_change_of_the_throughput() {
+    for (count, slowest_s, is_named) in
+        [(Some(150), 1.5, false), (Some(150), 0.1, true), (None, 1.5, true)]
+    {
+        let runs = [("a", 4.0), ("b", 5.4)].map(|(name, seconds)| {
+            let mut view = run(8, [10.0, 20.0, 150.0 / seconds]);
+            view.file.name = name.into();
+            (view.file.plan.load.requests, view.file.window.measured_s) = (count, seconds);
+            view.total.cluster.max_us = (slowest_s * 1e6) as u64;
+            view
+        });
+        let text = headline(&group(&runs), &runs);
+        assert_eq!(text.contains("throughput"), is_named, "{text}");
+    }
+}
+
+#[test]
 fn the_throughput_of_a_run_that_lacks_a_part_is_not_judged() {
     for joined in 0..2 {
         for (problems, is_judged) in
