@@ -54,8 +54,6 @@ pub struct ChangeDescription {
     pub tooltip: String,
     /// The 95 % confidence interval.
     pub confidence_interval: Option<String>,
-    /// The measured change, if the text is “can't tell”. The page's tables show it in grey.
-    pub masked_change: Option<String>,
 }
 
 impl ChangeDescription {
@@ -69,9 +67,12 @@ impl ChangeDescription {
                 let is_masked = reason.is_generator_error();
                 return ChangeDescription {
                     text: if is_masked { CANT_TELL } else { NOT_COMPARABLE }.into(),
-                    masked_change: is_masked.then(|| format_ratio_short(estimate.ratio)),
                     tone: ColorTone::Faint,
-                    tooltip: capitalize(&reason.describe()) + ".",
+                    tooltip: format!(
+                        "Measured: {}. {}.",
+                        format_ratio_short(estimate.ratio),
+                        capitalize(&reason.describe())
+                    ),
                     confidence_interval: None,
                 };
             }
@@ -83,7 +84,6 @@ impl ChangeDescription {
             tone,
             tooltip: describe_certainty(judged, confidence_interval.as_deref()),
             confidence_interval,
-            masked_change: None,
         }
     }
 
@@ -96,9 +96,8 @@ impl ChangeDescription {
         let Some(judged) = judged else {
             return [(); 2].map(|()| TableCell::with_tone("–", ColorTone::Faint));
         };
-        let ChangeDescription { text, tone, tooltip, confidence_interval, masked_change } =
+        let ChangeDescription { text, tone, tooltip, confidence_interval } =
             ChangeDescription::new(judged);
-        let text = masked_change.unwrap_or(text);
         let value = Some(judged.estimate.ratio);
         [
             TableCell { tooltip: Some(tooltip), value, ..TableCell::with_tone(text, tone) },
