@@ -17,7 +17,6 @@ use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::failures::has_mostly_failed;
 use fwit_analysis::judgement::open_figures::OpenFigures;
 use fwit_analysis::judgement::series::{RunFigures, find_series, judge_steps, main_step};
-use fwit_analysis::judgement::standings::Standings;
 use fwit_analysis::judgement::trade_off::{TradeOffEvidence, is_throughput_apart};
 use fwit_analysis::judgement::{
     Conclusion, JudgedMetric, Judgement, Outcome, Reason, ResponseClass, Statistic, Subject,
@@ -30,6 +29,7 @@ use super::changes::{ChangedSide, SideEffect, side_effects};
 use super::finding::ComparisonFinding;
 use super::input::HeadlineInput;
 use crate::caveat::CaveatSet;
+use crate::findings::Focus;
 use crate::library::trend::RunTrend;
 use crate::run::read_routing::StaleReads;
 
@@ -44,27 +44,13 @@ const ONLY_ROW: usize = 0;
 pub struct RankedFindings<'a> {
     /// A problem if there is one, the verdict, and then what explains or limits it.
     pub findings: Vec<ComparisonFinding<'a>>,
-    /// The judged figures that prove the verdict.
-    pub figures: Vec<JudgedMetric>,
-    /// Whether they are those of a step in a series.
-    pub is_of_series: bool,
-    /// The cell of the table that the verdict is about.
-    pub row: usize,
-    pub group: usize,
-    /// One for each row. Empty unless more than two groups are ranked.
-    pub standings: Vec<Standings>,
+    pub focus: Focus,
 }
 
 impl<'a> RankedFindings<'a> {
     fn new(verdict: ComparisonFinding<'a>, row: usize, group: usize) -> RankedFindings<'a> {
-        RankedFindings {
-            figures: verdict.figures(),
-            findings: vec![verdict],
-            is_of_series: false,
-            row,
-            group,
-            standings: Vec::new(),
-        }
+        let focus = Focus { figures: verdict.figures(), row, group, ..Focus::default() };
+        RankedFindings { findings: vec![verdict], focus }
     }
 
     /// Whether a check comes first, which is about whole runs.
@@ -108,7 +94,7 @@ pub fn rank_comparison<'a>(
     }
     let problem = match experiment {
         Some(view) => problems::find_in_experiment(view),
-        None => problems::find_in_runs(input, &ranked.figures),
+        None => problems::find_in_runs(input, &ranked.focus.figures),
     };
     if let Some(problem) = problem {
         // The second line has room only for what would have been the headline.
@@ -130,10 +116,10 @@ pub fn rank_comparison<'a>(
 /// What was changed between the baseline and the group of the verdict.
 fn add_changes_of_setup<'a>(ranked: &mut RankedFindings<'a>, input: HeadlineInput<'a>) {
     let names = &input.table.grouping.names;
-    if input.table.cells.len() > 1 || ranked.is_of_series || ranked.group == BASELINE {
+    if input.table.cells.len() > 1 || ranked.focus.is_of_step || ranked.focus.group == BASELINE {
         return;
     }
-    let sides = Sides::new(BASELINE, ranked.group).map(|group| ChangedSide {
+    let sides = Sides::new(BASELINE, ranked.focus.group).map(|group| ChangedSide {
         name: &names[group],
         runs: input.runs_of(ONLY_ROW, group).collect(),
     });
@@ -208,8 +194,9 @@ fn find_steps(input: HeadlineInput<'_>) -> Option<RankedFindings<'_>> {
     let trend =
         RunTrend::from_compared_runs(&Vec::from_iter(order.iter().map(|run| runs[*run])), names);
     let mut findings = steps::find(&trend, &steps, |run| names[order[run]].clone()).into_iter();
-    let ranked = RankedFindings::new(findings.next()?, ONLY_ROW, BASELINE).with(findings);
-    Some(RankedFindings { figures, is_of_series: true, ..ranked })
+    let mut ranked = RankedFindings::new(findings.next()?, ONLY_ROW, BASELINE).with(findings);
+    (ranked.focus.figures, ranked.focus.is_of_step) = (figures, true);
+    Some(ranked)
 }
 
 /// For two sides whose groups of clients fare differently.
@@ -296,7 +283,7 @@ fn find_main_change<'a>(input: HeadlineInput<'a>, caveats: &CaveatSet) -> Ranked
         findings.extend(find_failing_operations(input, judgement, &figures).filter(|_| !is_sweep));
         findings.extend(find_open_figures(conclusion, judgement));
     }
-    RankedFindings { findings, figures, is_of_series: false, row, group, standings: Vec::new() }
+    RankedFindings { findings, focus: Focus { figures, row, group, ..Focus::default() } }
 }
 
 /// Compares these groups of a table's only row with the baseline. There is at least one.

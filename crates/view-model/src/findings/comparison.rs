@@ -4,7 +4,7 @@ use fwit_analysis::experiment::view::{ExperimentView, VariantView};
 use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::{Conclusion, Reason};
 
-use super::{Finding, Findings, Focus};
+use super::{Finding, Findings};
 use crate::caveat::{Caveat, CaveatSet};
 use crate::comparison::caveats::find_caveats;
 use crate::comparison::finding::ComparisonFinding;
@@ -18,7 +18,7 @@ pub(super) fn rank_runs(input: HeadlineInput<'_>, shown: ShownFigures) -> Findin
     let mut caveats = find_caveats(input, shown);
     let ranked = rank_comparison(input, None, &caveats);
     // The runs of each level are its repeats.
-    if ranked.is_of_series {
+    if ranked.focus.is_of_step {
         caveats.take(Cause::Unrepeated);
         caveats.take(Cause::SingleRuns);
     }
@@ -54,9 +54,7 @@ pub(super) fn rank_series<'a>(trend: &RunTrend) -> Findings<'a> {
 
 fn with_focus<'a>(ranked: RankedFindings<'a>, caveats: CaveatSet<'a>) -> Findings<'a> {
     let of_selection = (!ranked.is_of_check()).then_some(0);
-    let RankedFindings { findings, figures, is_of_series, row, group, standings } = ranked;
-    let focus = Focus { figures, is_of_step: is_of_series, row, group, standings };
-    Findings { of_selection, focus, ..combine(findings, caveats) }
+    Findings { of_selection, focus: ranked.focus, ..combine(ranked.findings, caveats) }
 }
 
 pub(super) fn combine<'a>(

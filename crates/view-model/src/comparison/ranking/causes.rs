@@ -20,9 +20,10 @@ pub(super) fn find_cause_of_change<'a>(
     input: HeadlineInput<'a>,
     ranked: &RankedFindings,
 ) -> Option<ComparisonFinding<'a>> {
-    let groups = 0..input.table.grouping.rows.get(ranked.row)?.runs.len();
-    let runs = Vec::from_iter(groups.filter_map(|group| input.runs_of(ranked.row, group).next()));
-    let has_change = ranked.figures.iter().any(|figure| figure.verdict.is_change());
+    let groups = 0..input.table.grouping.rows.get(ranked.focus.row)?.runs.len();
+    let runs =
+        Vec::from_iter(groups.filter_map(|group| input.runs_of(ranked.focus.row, group).next()));
+    let has_change = ranked.focus.figures.iter().any(|figure| figure.verdict.is_change());
     let is_about_routing = differ_in_routing(&runs)
         && Subject::of(input.runs) != Subject::Outage
         && !runs.iter().any(|run| has_unplanned_fault(run));
@@ -88,7 +89,7 @@ fn find_other_requests<'a>(
     {
         return Some(ComparisonFinding::ReplacedRead(planned.into(), sent.into()));
     }
-    let judgement = &input.table.cells[ranked.row].get(ranked.group)?.judgement;
+    let judgement = &input.table.cells[ranked.focus.row].get(ranked.focus.group)?.judgement;
     judgement.work.mix_differs.then_some(ComparisonFinding::OtherMix)
 }
 

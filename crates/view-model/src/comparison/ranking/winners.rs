@@ -9,6 +9,7 @@ use fwit_analysis::judgement::{
 use super::{BASELINE, ONLY_ROW, RankedFindings, find_other_load};
 use crate::comparison::finding::{ComparisonFinding, StaleShare, Winners};
 use crate::comparison::input::HeadlineInput;
+use crate::findings::Focus;
 use crate::run::read_routing::StaleReads;
 
 /// The second line of a sweep has room for this many outcomes besides that of the headline.
@@ -27,13 +28,14 @@ pub(super) fn find<'a>(
         Some(view) => vec![view.judged.standings.clone()],
         None => table.standings(runs, whole_runs, measure),
     };
-    let ranked = match &standings[..] {
+    let mut ranked = match &standings[..] {
         // The trade-off of an added routing is stated against the first run.
         [only] if only.best().len() != 1 && input.added_routing().is_some() => return None,
         [only] => RankedRow { input, row: ONLY_ROW, standings: only }.findings()?,
         _ => find_in_sweep(input, &standings)?,
     };
-    Some(RankedFindings { standings, ..ranked })
+    ranked.focus.standings = standings;
+    Some(ranked)
 }
 
 struct RankedRow<'a, 's> {
@@ -116,11 +118,10 @@ impl<'a> RankedRow<'a, '_> {
             stale: self.most_stale_of(&[advantage.over]),
             advantage,
         });
-        RankedFindings {
-            figures: self.conclusion_of(group).findings().cloned().collect(),
-            ..RankedFindings::new(ComparisonFinding::NoneBest(advantages.clone()), self.row, group)
-                .with(details)
-        }
+        let verdict = ComparisonFinding::NoneBest(advantages.clone());
+        let mut ranked = RankedFindings::new(verdict, self.row, group).with(details);
+        ranked.focus.figures = self.conclusion_of(group).findings().cloned().collect();
+        ranked
     }
 
     /// `None` if the next group is the `named` one.
@@ -164,8 +165,8 @@ fn find_in_sweep<'a>(
     let mut main =
         outcomes.remove(with_winner.or(outcomes.iter().rposition(|it| it.is_trade_off))?);
     let of_rows = || main.rows.iter().flatten().filter_map(|row| ranked_row(*row).findings());
-    let RankedFindings { figures, row, group, .. } =
-        of_rows().find(|it| !it.figures.is_empty()).or_else(|| of_rows().next())?;
+    let Focus { figures, row, group, .. } =
+        of_rows().find(|it| !it.focus.figures.is_empty()).or_else(|| of_rows().next())?.focus;
 
     main.stale = ranked_row(row).most_stale_of(&main.groups);
     main.gains.clone_from(&figures);
