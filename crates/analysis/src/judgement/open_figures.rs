@@ -48,12 +48,16 @@ impl<'a> OpenFigures<'a> {
                 let tail = judgement.doubtful_tail_besides(&named);
                 // A gain is not called one without a word on its tail.
                 let is_gain = conclusion.claims().next().is_some() && !conclusion.has_cost();
-                let thin = find_unanswered_tail(&[judgement]).filter(|_| is_gain);
                 tail.map(OpenFigures::Unproven)
-                    .or_else(|| thin.map(|tail| OpenFigures::ThinTails(vec![tail])))
+                    .or_else(|| OpenFigures::find_thin_tail(judgement).filter(|_| is_gain))
                     .or_else(|| find_masked(judgement))
             }
         }
+    }
+
+    /// `None` if a tail above p90 has enough samples.
+    pub fn find_thin_tail(judgement: &'a Judgement) -> Option<OpenFigures<'a>> {
+        find_unanswered_tail(&[judgement]).map(|tail| OpenFigures::ThinTails(vec![tail]))
     }
 }
 

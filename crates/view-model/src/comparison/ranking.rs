@@ -281,6 +281,8 @@ fn find_main_change<'a>(input: HeadlineInput<'a>, caveats: &CaveatSet) -> Ranked
     findings.extend(other_load.filter(|_| is_sweep).map(ComparisonFinding::OtherLoad));
     if is_pair {
         findings.extend(find_failing_operations(input, judgement, &figures).filter(|_| !is_sweep));
+    }
+    if is_pair || conclusion.claims().next().is_some() {
         findings.extend(find_open_figures(conclusion, judgement));
     }
     RankedFindings { findings, focus: Focus { figures, row, group, ..Focus::default() } }

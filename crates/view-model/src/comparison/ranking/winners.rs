@@ -1,6 +1,7 @@
 //! The findings of more than two groups of which some lead, at one load or in a sweep.
 
 use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::judgement::open_figures::OpenFigures;
 use fwit_analysis::judgement::standings::{Advantage, Lead, Standings};
 use fwit_analysis::judgement::{
     Conclusion, JudgedMetric, Judgement, Statistic, most_important_conclusion,
@@ -34,6 +35,10 @@ pub(super) fn find<'a>(
         [only] => RankedRow { input, row: ONLY_ROW, standings: only }.findings()?,
         _ => find_in_sweep(input, &standings)?,
     };
+    let judgement = table.cells[ranked.focus.row][ranked.focus.group].shown_judgement();
+    if let Some(tail) = OpenFigures::find_thin_tail(judgement) {
+        ranked.findings.insert(1, ComparisonFinding::OpenFigures(tail));
+    }
     ranked.focus.standings = standings;
     Some(ranked)
 }
