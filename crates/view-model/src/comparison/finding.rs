@@ -168,6 +168,18 @@ pub enum ComparisonFinding<'a> {
 }
 
 impl ComparisonFinding<'_> {
+    /// Whether it is, or may be, a cost. That matters more than what was changed.
+    pub fn precedes_changes_of_setup(&self) -> bool {
+        matches!(
+            self,
+            ComparisonFinding::Check(_)
+                | ComparisonFinding::FurtherChanges(_)
+                | ComparisonFinding::OpenFigures(
+                    OpenFigures::Unproven(_) | OpenFigures::ThinTails(_)
+                )
+        )
+    }
+
     /// The judged figures that it names, so that tiles can show them.
     pub fn figures(&self) -> Vec<JudgedMetric> {
         let named = match self {

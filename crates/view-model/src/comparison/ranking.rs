@@ -123,21 +123,10 @@ fn add_changes_of_setup<'a>(ranked: &mut RankedFindings<'a>, input: HeadlineInpu
         name: &names[group],
         runs: input.runs_of(ONLY_ROW, group).collect(),
     });
-    // The page shows only the second finding. Groups of clients, a failed check and a tail that is
-    // worse or open need that place.
-    let may_be_cost = |finding: &ComparisonFinding| {
-        matches!(
-            finding,
-            ComparisonFinding::FurtherChanges(_)
-                | ComparisonFinding::OpenFigures(
-                    OpenFigures::Unproven(_) | OpenFigures::ThinTails(_)
-                )
-        )
-    };
-    let is_second = names.len() <= 2
-        && Subject::of(input.runs) != Subject::ClientGroups
-        && !ranked.is_of_check()
-        && !ranked.findings.iter().any(may_be_cost);
+    // The page shows only the second finding.
+    let is_second = !ranked.findings.iter().any(ComparisonFinding::precedes_changes_of_setup)
+        && names.len() <= 2
+        && Subject::of(input.runs) != Subject::ClientGroups;
     let position = if is_second { 1 } else { ranked.findings.len() };
     ranked.findings.insert(position, ComparisonFinding::ChangesOfSetup(sides));
 }
