@@ -185,7 +185,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let has_client_logins =
             self.login().is_some_and(|login| self.plan.logs_in_per_client(login));
         if has_client_logins && self.session.key_outside_login(&self.plan).is_none() {
-            return self.identities.of_client(0);
+            return self.identities.node_of(0);
         }
         &self.identities.run
     }
@@ -241,7 +241,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) fn owner_of(&self, key: &str, item: Option<&SharedPoolItem>) -> &Identity {
         let owner =
             item.map_or_else(|| self.key_owners().owner_of(key), |item| item.borrow().id.owner);
-        self.identities.of_client(owner)
+        self.identities.node_of(owner)
     }
 }
 

@@ -241,7 +241,7 @@ fn sticky_clients_are_not_placed_on_the_node_that_they_have_left() {
             "mix": { "get": 100, "set": 1 },
             "sticky": sticky,
         });
-        let reason = Answer::of_run(&simulate(&plan, "a")).headline.reason();
+        let reason = Answer::from_run(&simulate(&plan, "a")).headline.reason();
         assert!(reason.contains(place), "{reason}");
     }
 }

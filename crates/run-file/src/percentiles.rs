@@ -34,7 +34,7 @@ impl Percentile {
     }
 
     /// `None` for any other statistic.
-    pub fn of(statistic: Statistic) -> Option<Percentile> {
+    pub fn from_statistic(statistic: Statistic) -> Option<Percentile> {
         Self::ALL.into_iter().find(|percentile| percentile.statistic() == statistic)
     }
 

@@ -26,7 +26,7 @@ impl Bounds {
     /// binomial, so the bounds are two further quantiles of the sample, which `value_at` returns.
     ///
     /// Source: Conover, Practical Nonparametric Statistics, section 3.2.
-    pub fn of_quantile(
+    pub fn from_quantile(
         p: f64,
         count: u64,
         value_at: impl Fn(f64) -> Option<u64>,
@@ -39,7 +39,7 @@ impl Bounds {
     }
 
     /// Of the rate of `count` independent events in this time.
-    pub fn of_rate(count: u64, seconds: f64) -> Bounds {
+    pub fn from_rate(count: u64, seconds: f64) -> Bounds {
         let count = count as f64;
         let distance = STANDARD_ERRORS * count.sqrt() + 1.0;
         Bounds { low: (count - distance).max(0.0) / seconds, high: (count + distance) / seconds }
@@ -73,7 +73,7 @@ mod tests {
                 sample.sort_unstable();
                 let rank = |p: f64| ((p * count as f64).ceil() as usize).max(1);
                 let value_at = |p| Some(u64::from(sample[rank(p) - 1]));
-                let bounds = Bounds::of_quantile(p, count, value_at).unwrap();
+                let bounds = Bounds::from_quantile(p, count, value_at).unwrap();
                 too_high += u32::from(bounds.low > truth);
                 too_low += u32::from(bounds.high < truth);
             }

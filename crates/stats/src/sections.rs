@@ -161,7 +161,7 @@ pub fn bounds_across_sections(seconds: &[SparseHistogram], p: f64) -> Option<Bou
     sections.sort_by_cached_key(|section| section.latencies.value_at_quantile(p));
     let bounds_of = |sections: &[Section]| {
         let sum = SparseHistogram::sum(sections.iter().map(|section| &section.latencies));
-        let bounds = Bounds::of_quantile(p, sum.count(), |p| sum.value_at_quantile(p))?;
+        let bounds = Bounds::from_quantile(p, sum.count(), |p| sum.value_at_quantile(p))?;
         let is_hidden = percentile_visibility(p, sum.count()) == PercentileVisibility::Hidden;
         Some(if is_hidden { Bounds::at_least(bounds.low) } else { bounds })
     };

@@ -30,13 +30,13 @@ impl Answer {
         Answer::build(results, false)
     }
 
-    pub fn of_run(run: &RunView) -> Answer {
-        Answer::of_filtered_run(FilteredRun::whole(run))
+    pub fn from_run(run: &RunView) -> Answer {
+        Answer::from_filtered_run(FilteredRun::whole(run))
     }
 
     /// Apart from [`Answer::new`], so that the first chart of a link does not wait for the code of
     /// comparisons.
-    pub(crate) fn of_filtered_run(run: FilteredRun) -> Answer {
+    pub(crate) fn from_filtered_run(run: FilteredRun) -> Answer {
         let labels = EndpointLabels::new(&[run.whole]);
         Answer::from_findings(findings::run::rank(run), &describe_finding_of_run, &labels)
     }
@@ -47,7 +47,7 @@ impl Answer {
         let findings = rank_findings(results);
         let lacks_repeats =
             [Cause::Unrepeated, Cause::SingleRuns].iter().any(|cause| findings.caveats.has(*cause));
-        let names = Names { omits_mark: is_for_page && lacks_repeats, ..Names::of(results) };
+        let names = Names { omits_mark: is_for_page && lacks_repeats, ..Names::new(results) };
         let labels = match results {
             Results::Trend(trend) => &trend.labels,
             _ => &EndpointLabels::new(names.whole_runs),
@@ -74,5 +74,5 @@ impl Answer {
 }
 
 pub fn run_headline(run: &RunView, place: HeadlinePlace) -> Headline {
-    Answer::of_filtered_run(FilteredRun { place, ..FilteredRun::whole(run) }).headline
+    Answer::from_filtered_run(FilteredRun { place, ..FilteredRun::whole(run) }).headline
 }

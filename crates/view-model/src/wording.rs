@@ -30,7 +30,7 @@ pub(crate) struct Names<'a> {
 }
 
 impl<'a> Names<'a> {
-    pub fn of(results: Results<'a>) -> Names<'a> {
+    pub fn new(results: Results<'a>) -> Names<'a> {
         let (grouping, runs, whole_runs) = match results {
             Results::Comparison(input, _) | Results::Experiment(input, _) => {
                 (input.table.grouping, input.names, input.whole_runs)

@@ -99,7 +99,7 @@ fn by_variant<T>(file: &ExperimentFile, value_of: impl Fn(usize) -> Option<T>) -
 }
 
 fn caveats_of_period(PeriodRecord { run, .. }: &PeriodRecord) -> Vec<FileCaveat> {
-    let mut caveats = FileCaveat::of_compared_run(run, &SilentNodes::find(run));
+    let mut caveats = FileCaveat::from_compared_run(run, &SilentNodes::find(run));
     // The verdicts already allow for the load generator's delays.
     let health = health_without_caveats(&run.health);
     let problems = Vec::from_iter(problems_beside_delays(&health).map(String::from));

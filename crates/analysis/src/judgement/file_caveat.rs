@@ -20,7 +20,7 @@ pub enum FileCaveat {
 
 impl FileCaveat {
     /// Of the warnings that have a caveat of their own.
-    pub fn of_warnings(file: &RunFile) -> Vec<FileCaveat> {
+    pub fn from_warnings(file: &RunFile) -> Vec<FileCaveat> {
         let mut texts = BTreeMap::<Cause, Vec<String>>::new();
         for RunWarning { kind, text, .. } in &file.health.warnings {
             let Some(cause) = Cause::from_warning(*kind) else { continue };
@@ -30,8 +30,8 @@ impl FileCaveat {
     }
 
     /// What a comparison repeats from each run or period, because it does not show their results.
-    pub fn of_compared_run(file: &RunFile, nodes: &SilentNodes) -> Vec<FileCaveat> {
-        let mut caveats = FileCaveat::of_warnings(file);
+    pub fn from_compared_run(file: &RunFile, nodes: &SilentNodes) -> Vec<FileCaveat> {
+        let mut caveats = FileCaveat::from_warnings(file);
         let parts = file.describe_incomplete_parts();
         caveats.extend(parts.map(|text| FileCaveat::Warnings(Cause::UnsentLoad, vec![text])));
         if nodes.has_unresponsive() || nodes.has_lost() {

@@ -240,7 +240,7 @@ impl Metric {
             let limit = if is_lower_bound { ValueLimit::AtLeast } else { ValueLimit::Exact };
             let found = RunValue::new(row.value(self.statistic, measure)?, limit);
             let has_enough_samples = row.has_enough_samples(self.statistic, measure);
-            let bounds = match Percentile::of(self.statistic) {
+            let bounds = match Percentile::from_statistic(self.statistic) {
                 _ if has_enough_samples => found.bounds,
                 Some(percentile) => {
                     let rough = run.rough_percentiles.bounds_us(&self.scope, measure, percentile);

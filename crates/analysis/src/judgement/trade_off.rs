@@ -147,7 +147,7 @@ impl<'a> TradeOffEvidence<'a> {
         let looks_changed = judged.verdict.outcome() == Outcome::Undecided
             && self.is_throughput_apart
             && judged.estimate.size() >= judged.estimate.metric.log_margin();
-        (judged.verdict.is_change() || looks_changed).then(|| Clause::of_figure(judged))
+        (judged.verdict.is_change() || looks_changed).then(|| Clause::from_figure(judged))
     }
 
     fn find_stale_reads(&self) -> Option<Clause<'a>> {
@@ -164,14 +164,15 @@ impl<'a> TradeOffEvidence<'a> {
     /// A tail or a single operation, if it is the `first` finding or the only slower latency.
     fn add_other_figures(&self, clauses: &mut Vec<Clause<'a>>, first: &'a JudgedMetric) {
         if clauses.iter().all(|clause| !clause.figures.contains(&first)) {
-            clauses.insert(0, Clause::of_figure(first));
+            clauses.insert(0, Clause::from_figure(first));
         }
         let is_slower = |judged: &JudgedMetric| {
             judged.verdict.outcome() == Outcome::Worse && judged.estimate.metric.is_latency()
         };
         if !clauses.iter().flat_map(|clause| &clause.figures).any(|judged| is_slower(judged)) {
             let slower = most_important(self.judgement.metrics.iter().filter(|it| is_slower(it)));
-            clauses.extend(slower.map(|it| Clause { is_required: true, ..Clause::of_figure(it) }));
+            clauses
+                .extend(slower.map(|it| Clause { is_required: true, ..Clause::from_figure(it) }));
         }
     }
 
@@ -235,7 +236,7 @@ impl<'a> TradeOff<'a> {
 }
 
 impl<'a> Clause<'a> {
-    fn of_figure(judged: &'a JudgedMetric) -> Clause<'a> {
+    fn from_figure(judged: &'a JudgedMetric) -> Clause<'a> {
         let is_gain = judged.estimate.looks_better();
         Clause { statement: Statement::Figure, is_gain, is_required: false, figures: vec![judged] }
     }

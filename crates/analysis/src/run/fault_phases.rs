@@ -169,10 +169,10 @@ impl Section {
         if statistic == Statistic::Throughput {
             let length_s = f64::from(self.length_s);
             let (value, is_rough) = (self.successes as f64 / length_s, false);
-            let bounds = Bounds::of_rate(self.successes, length_s);
+            let bounds = Bounds::from_rate(self.successes, length_s);
             return Some(FigureValue { value, bounds, is_rough });
         }
-        let percentile = Percentile::of(statistic)?;
+        let percentile = Percentile::from_statistic(statistic)?;
         let latency =
             self.latencies[LATENCIES.iter().position(|known| *known == (measure, kind))?];
         let visibility = percentile_visibility(percentile.quantile(), latency.count);
@@ -199,7 +199,7 @@ impl SectionLatency {
             Percentile::ALL.map(|p| times.value_at_quantile(p.quantile()).unwrap_or_default());
         let count = times.count();
         let bounds_us = Percentile::ALL
-            .map(|p| Bounds::of_quantile(p.quantile(), count, |p| times.value_at_quantile(p)));
+            .map(|p| Bounds::from_quantile(p.quantile(), count, |p| times.value_at_quantile(p)));
         SectionLatency { count, at_us, bounds_us }
     }
 }

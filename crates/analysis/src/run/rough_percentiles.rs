@@ -77,7 +77,7 @@ impl RoughPercentiles {
             Some(censored_quantiles(successes.borrow(), censored.borrow(), &[p])?.first()?.value())
         };
         self.0.extend(rough.filter_map(|percentile| {
-            let bounds_us = Bounds::of_quantile(percentile.quantile(), count, value_at)?;
+            let bounds_us = Bounds::from_quantile(percentile.quantile(), count, value_at)?;
             Some(RoughPercentile { scope: scope.clone(), measure, percentile, bounds_us })
         }));
     }

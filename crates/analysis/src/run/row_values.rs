@@ -46,7 +46,7 @@ impl StatsRow {
     /// Whether the value is only a lower bound, because the slower requests did not succeed.
     pub fn is_lower_bound(&self, statistic: Statistic, measure: Measure) -> bool {
         let summary = self.latency(measure);
-        match Percentile::of(statistic) {
+        match Percentile::from_statistic(statistic) {
             Some(percentile) => summary.is_percentile_lower_bound(percentile),
             None => statistic == Statistic::Max && summary.is_max_lower_bound(),
         }

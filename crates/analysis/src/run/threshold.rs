@@ -284,7 +284,7 @@ fn read_metric(threshold: &Threshold, row: &StatsRow, input: &ThresholdInput) ->
 /// A percentile with too few samples lies between a lower one and the maximum. If the limit does
 /// not, this is the bound nearer to it.
 fn deciding_bound_us(row: &StatsRow, threshold: &Threshold) -> Option<Reading> {
-    Percentile::of(threshold.statistic)?;
+    Percentile::from_statistic(threshold.statistic)?;
     let measure = threshold.measure;
     let summary = Some(row.latency(measure)).filter(|summary| summary.count > 0)?;
     let shown = Percentile::ALL

@@ -31,7 +31,7 @@ impl HomeNodes {
         HomeNodes { is_random, ..random }
     }
 
-    pub fn of_client(&self, client: u32) -> u16 {
+    pub fn node_of(&self, client: u32) -> u16 {
         match self.is_random {
             true => self.draw(client) as u16,
             false => ((self.draw(0) + client % self.node_count) % self.node_count) as u16,

@@ -97,8 +97,7 @@ impl<'a, T: Transport> HistoryRecorder<'a, T> {
             at_us: sample.issued.since(start).0,
         };
         // A server may delete the records of a revoked client.
-        if let Some(found) = found.filter(|_| self.identities.of_client(sample.client).is_usable())
-        {
+        if let Some(found) = found.filter(|_| self.identities.node_of(sample.client).is_usable()) {
             history.check_read(operation, read, found);
         }
     }

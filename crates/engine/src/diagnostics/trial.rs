@@ -143,7 +143,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         }
         shared.session.setup.mark_complete();
         let clients = Vec::from_iter(
-            shared.plan.populations().map(|it| shared.identities.of_client(it.clients.start)),
+            shared.plan.populations().map(|it| shared.identities.node_of(it.clients.start)),
         );
         let records = SetupRecords::new(shared);
         let mut is_set_up = true;

@@ -22,7 +22,7 @@ pub(crate) async fn run_subscriber<T: Transport, C: Clock>(
     subscriber: usize,
 ) {
     // Events may be private, so all subscribers listen to those of the first identity.
-    let auth = shared.auth_for(shared.identities.of_client(0));
+    let auth = shared.auth_for(shared.identities.node_of(0));
     auth.wait_until_ready().await;
     let Some(stream) =
         shared.protocol.subscription(&shared.workload.topic, auth.subscription_key().as_deref())

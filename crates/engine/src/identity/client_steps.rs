@@ -130,7 +130,7 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
 
     /// A client's own node if possible, because a session may exist only there.
     pub fn node_for_steps(&self, client: &Identity, nodes: &[u16]) -> u16 {
-        let home = self.run.routing.homes.of_client(client.index());
+        let home = self.run.routing.homes.node_of(client.index());
         if nodes.contains(&home) { home } else { nodes.first().copied().unwrap_or(home) }
     }
 

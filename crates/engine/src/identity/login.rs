@@ -188,7 +188,7 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             .identity
             .client
             .filter(|_| has_own_token)
-            .map_or(0, |client| self.homes.of_client(client));
+            .map_or(0, |client| self.homes.node_of(client));
         let failures = self.identity.token.result.borrow().retried as usize + hanging_attempts;
         ((usize::from(first) + failures) % nodes.len().max(1)) as u16
     }

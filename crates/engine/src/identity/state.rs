@@ -319,7 +319,7 @@ pub(crate) struct Identities {
 
 impl Identities {
     /// Clients that the user adds during the load share the identities of the first ones.
-    pub fn of_client(&self, client: u32) -> &Identity {
+    pub fn node_of(&self, client: u32) -> &Identity {
         let index = (client as usize).checked_rem(self.clients.len());
         index.map_or(&self.run, |index| &self.clients[index])
     }

@@ -98,7 +98,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             route: RefCell::new(Route::new(
                 &shared.plan,
                 number,
-                shared.routing.homes.of_client(number),
+                shared.routing.homes.node_of(number),
             )),
             not_before: Cell::default(),
             pauses: ClientPauseTracker::default(),
@@ -148,7 +148,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         };
         let step = shared.protocol.step_of(reserved.op);
         let pass = self.keys.as_deref().zip(step).and_then(|(keys, step)| {
-            Pass::for_lone_step(shared, step, keys, shared.identities.of_client(self.number))
+            Pass::for_lone_step(shared, step, keys, shared.identities.node_of(self.number))
         });
         self.execute_request(&reserved, pass.as_deref(), None, due, now).await;
         step?.think
@@ -162,7 +162,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let mut active_guard = ActiveClientGuard::new(shared);
         shared.clock.sleep_until(shared.clock.now() + self.initial_delay()).await;
         let mut due = shared.clock.now();
-        let identity = shared.identities.of_client(self.number);
+        let identity = shared.identities.node_of(self.number);
         loop {
             if shared.login().is_some() {
                 Box::pin(shared.auth_for(identity).wait_for_token()).await;
@@ -214,7 +214,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
     fn record_published_event(&self, chosen: &GeneratedRequest) {
         let shared = &*self.shared;
         // Subscribers listen to the first identity.
-        let has_subscribers = || shared.identities.of_client(self.number).index() == 0;
+        let has_subscribers = || shared.identities.node_of(self.number).index() == 0;
         if let Some(seq) = chosen.event.filter(|_| has_subscribers()) {
             shared.recording.ledger.borrow_mut().record_published(self.number, seq);
         }
@@ -230,7 +230,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         now: Micros,
     ) -> Option<TryEnd> {
         let shared = &*self.shared;
-        let identity = shared.identities.of_client(self.number);
+        let identity = shared.identities.node_of(self.number);
         let cluster = self.cluster_view();
         let loss = self.route.borrow_mut().before_request(cluster);
         let operations = shared.protocol.operations();
@@ -325,7 +325,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         pass: Option<&Pass>,
     ) -> Option<u16> {
         let shared = &*self.shared;
-        let identity = shared.identities.of_client(self.number);
+        let identity = shared.identities.node_of(self.number);
         let values = self.keys.as_ref()?.values(shared, identity, reserved.item()).in_pass(pass);
         let (target, _) = UrlTarget::resolve(&values.named_value(name)?.text, &shared.plan.cluster);
         target.node()

@@ -34,7 +34,7 @@ impl<'a, T: Transport, C: Clock> ClientQueue<'a, T, C> {
         clients: &'a [Rc<VirtualClient<T, C>>],
     ) -> Option<Self> {
         let has_sessions =
-            clients.iter().any(|it| shared.identities.of_client(it.number).has_session_cookies());
+            clients.iter().any(|it| shared.identities.node_of(it.number).has_session_cookies());
         has_sessions.then(|| ClientQueue {
             shared,
             population,

@@ -70,8 +70,7 @@ impl<'a, T: Transport, C: Clock> RunObserver<'a, T, C> {
         let ops = self.protocol.operations().iter().map(|op| op.name.clone()).collect();
         let clients = self.level.max_clients() as usize;
         let mut recorder = Recorder::new(ops, nodes, clients, windows);
-        let homes =
-            (0..self.level.max_clients()).map(|client| self.routing.homes.of_client(client));
+        let homes = (0..self.level.max_clients()).map(|client| self.routing.homes.node_of(client));
         recorder.homes = HomeTallies::new(self.plan, homes.collect());
         recorder.copy_connection_info(&self.recording.recorder.borrow());
         self.recording.recorder.replace(recorder);

@@ -144,7 +144,7 @@ fn groups_that_differ_twofold_are_named_and_the_headline_covers_each_that_double
         false_alarms += u32::from(sticky.run.1.latency_groups.has_multiple_groups());
         if apart.spread("get") >= 2.0 {
             twofold += 1;
-            let cause = Answer::of_run(&apart.run.1).headline.reason();
+            let cause = Answer::from_run(&apart.run.1).headline.reason();
             named += u32::from(cause.contains(" read in ") || cause.contains(" reads in "));
         }
 

@@ -47,7 +47,7 @@ fn slowdown_of(run: &RunView) -> Option<(usize, Percentile, f64)> {
 #[test]
 fn a_spike_of_three_seconds_is_a_slowdown() {
     let run = run_with_spike(6, |_| 200);
-    let headline = Answer::of_run(&run).headline.text;
+    let headline = Answer::from_run(&run).headline.text;
     assert!(matches!(slowdown_of(&run), Some((1, Percentile::P50, 9.0..=11.0))), "{headline}");
     assert_eq!(slowdown_of(&run_with_spike(6, |_| 22)), None);
 }

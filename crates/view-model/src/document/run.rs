@@ -111,13 +111,14 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
 /// The document without its tabs.
 pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     let shown = ShownRun::new(run, filters);
-    let Answer { mut headline, caveats, of_selection, .. } = Answer::of_filtered_run(FilteredRun {
-        selected: (!shown.selection.is_whole_run()).then_some(shown.selected),
-        is_of_one_node: shown.selection.nodes.len() == 1,
-        measure: shown.measure,
-        percentile: shown.percentile,
-        ..FilteredRun::whole(run)
-    });
+    let Answer { mut headline, caveats, of_selection, .. } =
+        Answer::from_filtered_run(FilteredRun {
+            selected: (!shown.selection.is_whole_run()).then_some(shown.selected),
+            is_of_one_node: shown.selection.nodes.len() == 1,
+            measure: shown.measure,
+            percentile: shown.percentile,
+            ..FilteredRun::whole(run)
+        });
     if let Some(sentence) = of_selection.and_then(|index| headline.sentence_mut(index)) {
         name_filter(sentence, &shown.selection, &[run]);
     }
@@ -574,7 +575,9 @@ mod tests {
         run.file
             .health
             .add_hint(WarningKind::RequestsWithheld, "3 deletes were withheld.".to_owned());
-        assert!(Answer::of_run(&run).caveats.lines().concat().contains("3 deletes were withheld."));
+        assert!(
+            Answer::from_run(&run).caveats.lines().concat().contains("3 deletes were withheld.")
+        );
     }
 
     #[test]

@@ -57,7 +57,7 @@ fn column_header_for_run(column: Statistic, run: &RunView, measure: Measure) -> 
         |percentile: Percentile| !run.total.latency(measure).has_percentile(percentile);
     let header = column_header(column);
     let hide_priority = match column {
-        _ if Percentile::of(column).is_some_and(is_missing) => HIDDEN_FIRST,
+        _ if Percentile::from_statistic(column).is_some_and(is_missing) => HIDDEN_FIRST,
         Statistic::P95 if run.file.source.is_some() => HIDDEN_LAST,
         _ if column.is_latency() && is_missing(Percentile::P99) => HIDDEN_LAST,
         _ => header.hide_priority,

@@ -56,7 +56,7 @@ impl BrowserOverhead {
         row: &StatsRow,
         measure: Measure,
     ) -> bool {
-        let Some(percentile) = Percentile::of(column) else { return false };
+        let Some(percentile) = Percentile::from_statistic(column) else { return false };
         let summary = row.latency(measure);
         let p = percentile.quantile();
         let value = summary.at_us[percentile];

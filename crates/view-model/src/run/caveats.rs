@@ -83,7 +83,7 @@ pub(crate) fn find_own(run: &RunView) -> Vec<RunCaveat<'_>> {
         has_added.then_some(RunCaveat::AddedRequests),
         (!file.left_out.is_empty()).then_some(RunCaveat::FromLink),
     ];
-    let of_file = FileCaveat::of_warnings(file).into_iter().map(RunCaveat::OfFile);
+    let of_file = FileCaveat::from_warnings(file).into_iter().map(RunCaveat::OfFile);
     of_file.chain(found.into_iter().flatten()).chain(find_remarks(run)).collect()
 }
 
@@ -101,7 +101,7 @@ pub(crate) fn find_warnings(run: &RunView) -> Vec<RunCaveat<'_>> {
         find_unchecked(planned(), &[]),
         (!inconclusive.is_empty()).then_some(RunCaveat::Inconclusive(inconclusive)),
     ];
-    let of_file = FileCaveat::of_compared_run(&run.file, &run.silent_nodes);
+    let of_file = FileCaveat::from_compared_run(&run.file, &run.silent_nodes);
     of_file.into_iter().map(RunCaveat::OfFile).chain(found.into_iter().flatten()).collect()
 }
 

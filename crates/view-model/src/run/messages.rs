@@ -419,7 +419,7 @@ mod tests {
     use crate::document::summary::run_summary;
 
     fn describe_timing_problem(run: &RunView) -> Option<String> {
-        crate::answer::Answer::of_run(run).caveats.line(crate::document::Cause::Timing).cloned()
+        crate::answer::Answer::from_run(run).caveats.line(crate::document::Cause::Timing).cloned()
     }
 
     #[test]

@@ -94,7 +94,7 @@ pub(crate) fn find_failed_check(run: &RunView) -> Option<(RunFinding<'_>, Vec<Ru
             (RunFinding::Check(problem), Some(RunFinding::DetailOfCheck(check)))
         }
     };
-    let groups = GroupFigures::of_homes(&run.client_groups, clients_leave_home(run))
+    let groups = GroupFigures::from_homes(&run.client_groups, clients_leave_home(run))
         .map(RunFinding::ClientGroups);
     Some((failure, evidence.into_iter().chain(groups).collect()))
 }
@@ -163,7 +163,7 @@ fn rank_by_speed(run: &RunView, delay: ClientDelay) -> RankedRun<'_> {
     let states_only_medians =
         shift.is_none() && problems.is_empty() && delay.is_none() && !has_only_flows(run);
 
-    if let Some(groups) = GroupFigures::of_run(run).filter(|_| problems.is_empty()) {
+    if let Some(groups) = GroupFigures::from_run(run).filter(|_| problems.is_empty()) {
         let cause = SlownessCause::find(run).map(RunFinding::SlowClients).or(cause);
         let findings = [speed, RunFinding::ClientGroups(groups)].into_iter().chain(cause);
         return RankedRun { states_only_medians, ..findings.collect() };

@@ -78,8 +78,9 @@ pub struct GroupFigures {
 }
 
 impl GroupFigures {
-    pub(crate) fn of_run(run: &RunView) -> Option<GroupFigures> {
-        if let Some(figures) = GroupFigures::of_homes(&run.client_groups, clients_leave_home(run)) {
+    pub(crate) fn from_run(run: &RunView) -> Option<GroupFigures> {
+        if let Some(figures) = GroupFigures::from_homes(&run.client_groups, clients_leave_home(run))
+        {
             return Some(figures);
         }
         let kind = dividing_kind(run)
@@ -100,7 +101,7 @@ impl GroupFigures {
     }
 
     /// `None` unless the home nodes explain the groups. Clients that `have_left` only began there.
-    pub(crate) fn of_homes(clients: &ClientGroups, have_left: bool) -> Option<GroupFigures> {
+    pub(crate) fn from_homes(clients: &ClientGroups, have_left: bool) -> Option<GroupFigures> {
         let preposition = if have_left { "from" } else { "on" };
         let kind = clients.dividing_kind()?;
         let requests = clients.dividing_requests()?;

@@ -42,7 +42,9 @@ pub fn latency_table_cell(column: Statistic, row: &StatsRow, measure: Measure) -
             FormattedValue::without_caveat(format_three_significant_digits(row.rate_per_s))
         }
         Statistic::Mean => FormattedValue::without_caveat(format_mean(summary)),
-        _ if let Some(percentile) = Percentile::of(column) => percentile_cell(summary, percentile),
+        _ if let Some(percentile) = Percentile::from_statistic(column) => {
+            percentile_cell(summary, percentile)
+        }
         Statistic::Max => FormattedValue::without_caveat(format_max(summary)),
         Statistic::ERRORS => {
             let text = row.error_count().qualify(number_format::format_integer(row.errors()));

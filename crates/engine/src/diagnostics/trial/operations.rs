@@ -55,7 +55,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
 
         let number = population.clients.start;
         let client = &mut TrialClient {
-            identity: shared.identities.of_client(number),
+            identity: shared.identities.node_of(number),
             keys: &ClientKeys::new(shared.workload.seeds.load_seed, number),
             generator: shared.request_generator(number),
         };

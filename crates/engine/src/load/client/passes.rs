@@ -131,7 +131,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         Some(PassRunner {
             shared,
             keys: self.keys.as_deref()?,
-            identity: shared.identities.of_client(self.number),
+            identity: shared.identities.node_of(self.number),
             steps: &shared.protocol.flows().get(flow)?.steps,
         })
     }
@@ -140,7 +140,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
     /// Also returns for how long it did.
     async fn borrow_jar(&self) -> (JarLoan, Micros) {
         let shared = &*self.shared;
-        let identity = shared.identities.of_client(self.number);
+        let identity = shared.identities.node_of(self.number);
         let mut lending = pin!(identity.lend_jar());
         if let Some(loan) = lending.as_mut().now_or_never() {
             return (loan, Micros::ZERO);
@@ -232,7 +232,7 @@ impl<T: Transport, C: Clock> PassSender for FinishingSteps<'_, T, C> {
         let _permit = self.finishing.acquire_permit().await;
         let (client, StepRequest { pass, reserved, .. }) = (self.client, step);
         let (shared, keys, op) = (&*client.shared, client.keys.as_deref()?, reserved.op);
-        let identity = shared.identities.of_client(client.number);
+        let identity = shared.identities.node_of(client.number);
         let mut chosen = client.generate_request(op);
         let values = keys.prepare(shared, identity, reserved, &mut chosen).in_pass(Some(pass));
         let operation = &shared.protocol.operations()[op];

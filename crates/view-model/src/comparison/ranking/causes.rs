@@ -114,12 +114,12 @@ fn find_groups_in(input: HeadlineInput<'_>, group: usize) -> Option<ComparisonFi
     let repeats = Vec::from_iter(input.runs_of(ONLY_ROW, group));
     let have_left = repeats.iter().any(|run| clients_leave_home(run));
     let clients = &input.table.cells[ONLY_ROW][group].clients;
-    if let Some(figures) = GroupFigures::of_homes(clients, have_left) {
+    if let Some(figures) = GroupFigures::from_homes(clients, have_left) {
         return Some(ComparisonFinding::ClientGroups { group, is_of_one_repeat: false, figures });
     }
     let run = repeats.first()?;
     let are_alike = repeats.iter().all(|repeat| dividing_kind(repeat) == dividing_kind(run));
-    let figures = GroupFigures::of_run(run).filter(|_| are_alike)?;
+    let figures = GroupFigures::from_run(run).filter(|_| are_alike)?;
     Some(ComparisonFinding::ClientGroups { group, is_of_one_repeat: repeats.len() > 1, figures })
 }
 
