@@ -590,9 +590,7 @@ fn a_run_that_lacks_a_part_is_not_called_faster() {
 
 #[test]
 fn a_slow_last_request_is_no_change_of_the_throughput() {
-    for (count, slowest_s, is_named) in
-        [(Some(150), 1.5, false), (Some(150), 0.1, true), (None, 1.5, true)]
-    {
+    for (count, slowest_s, is_named) in [(150, 1.5, false), (150, 0.1, true), (0, 1.5, true)] {
         let runs = [("a", 4.0), ("b", 5.4)].map(|(name, seconds)| {
             let mut view = run(8, [10.0, 20.0, 150.0 / seconds]);
             view.file.name = name.into();

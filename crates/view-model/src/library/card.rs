@@ -15,7 +15,7 @@ use fwit_run_file::membership::{SweepMembership, TestMembership};
 use serde::{Deserialize, Serialize};
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
-pub const CARD_VERSION: u32 = 17;
+pub const CARD_VERSION: u32 = 18;
 
 /// The [`LibraryCard::setting`] that matches no other, such as that of an experiment.
 pub(super) const UNKNOWN_SETTINGS: u64 = 0;
