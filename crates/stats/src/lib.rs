@@ -13,6 +13,7 @@
 pub mod bounds;
 pub mod buckets;
 pub mod capacity;
+pub mod condition_search;
 pub mod correlation;
 pub mod descriptive;
 pub mod design;
@@ -29,6 +30,7 @@ pub mod moments;
 pub mod multiplicity;
 pub mod paired;
 pub mod power;
+pub mod priority_sample;
 pub mod random;
 pub mod randomization;
 #[cfg(test)]
@@ -38,6 +40,7 @@ pub mod sections;
 pub mod sequential;
 pub mod series;
 pub mod shift;
+pub mod slow_group;
 pub mod slowest;
 pub mod sparse;
 pub mod steps;
