@@ -8,6 +8,7 @@ pub mod compare;
 mod error_count;
 pub mod event_impact;
 mod exact_figures;
+pub mod explain;
 pub mod fault_phases;
 pub mod find_problems;
 pub mod flows;

@@ -184,6 +184,8 @@ pub struct TransportResponse {
     pub id: Option<ForeignText>,
     /// The names and values of the headers that the request captures, as far as they can be read.
     pub headers: ForeignHeaders,
+    /// All headers that can be read, if the [`HeaderDemand`] applies: lines of `name:value`.
+    pub all_headers: Option<ForeignText>,
     /// How long the browser may cache the CORS preflight (`Access-Control-Max-Age`), if the text
     /// was requested and the page may read the header.
     pub max_age: Option<Micros>,
@@ -319,6 +321,28 @@ pub enum RedirectMode {
     Any,
 }
 
+/// When the headers of a response may be needed for the run's sample. Copying those of every
+/// response would slow down the load.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HeaderDemand {
+    /// For a response that ends at this time or later.
+    pub from: Micros,
+    /// For a response with an error status.
+    pub for_error: bool,
+}
+
+impl HeaderDemand {
+    pub const NONE: HeaderDemand = HeaderDemand { from: Micros::MAX, for_error: false };
+    /// Only so many headers are returned, and so many bytes of each value. `fetch.js` has the same
+    /// limits.
+    pub const MAX_HEADERS: usize = 100;
+    pub const MAX_VALUE_BYTES: usize = 256;
+
+    pub fn applies(self, status: u16, end: Micros) -> bool {
+        self != HeaderDemand::NONE && (end >= self.from || self.for_error && status >= 400)
+    }
+}
+
 /// One request to one address.
 #[derive(Clone, Copy)]
 #[allow(missing_debug_implementations, reason = "the request may have secrets")]
@@ -334,6 +358,7 @@ pub struct TransportRequest<'a> {
     pub redirects: RedirectMode,
     /// Up to date once the future of [`Transport::send`] is dropped.
     pub progress: Option<&'a ResponseProgress>,
+    pub header_demand: HeaderDemand,
 }
 
 impl<'a> TransportRequest<'a> {
@@ -347,6 +372,7 @@ impl<'a> TransportRequest<'a> {
             text_statuses: &HttpStatusSet::EMPTY,
             redirects,
             progress: None,
+            header_demand: HeaderDemand::NONE,
         }
     }
 

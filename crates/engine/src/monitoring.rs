@@ -3,5 +3,6 @@
 
 pub mod disturbance_monitor;
 pub(crate) mod metrics_scraper;
+pub mod sample_export;
 pub mod server_metrics;
 pub mod timeline;

@@ -17,6 +17,7 @@
 
 mod homes;
 mod passes;
+pub(crate) mod sampler;
 mod tallies;
 
 use std::collections::{BTreeMap, HashMap};
@@ -37,6 +38,7 @@ use fwit_stats::slowest::SlowestPerOperationTracker;
 use fwit_stats::sparse::SparseHistogram;
 use hdrhistogram::Histogram;
 
+use self::sampler::{RequestSampler, TimedSample};
 use self::tallies::EarlierHop;
 use crate::run_windows::RunWindows;
 
@@ -101,6 +103,7 @@ pub struct Recorder {
     pub traffic: TrafficCounts,
     /// The slowest requests of the measured window.
     pub slowest: SlowestPerOperationTracker,
+    pub(crate) sampler: RequestSampler,
 }
 
 #[derive(Debug)]
@@ -108,6 +111,8 @@ struct SampleAwaitingTiming {
     sample: RequestSample,
     hop_overhead: Option<HopOverhead>,
     step: Option<StepPlace>,
+    /// If the run's sample has kept the request.
+    kept: Option<TimedSample>,
 }
 
 impl Recorder {
@@ -150,6 +155,7 @@ impl Recorder {
             measured_polls: 0,
             traffic: TrafficCounts::default(),
             slowest: SlowestPerOperationTracker::default(),
+            sampler: RequestSampler::default(),
         };
         nodes.into_iter().for_each(|name| recorder.add_node(name));
         recorder
@@ -254,7 +260,7 @@ impl Recorder {
             (None, Some(ticket)) => {
                 self.pending_timings.insert(
                     ticket,
-                    SampleAwaitingTiming { sample, hop_overhead: None, step: None },
+                    SampleAwaitingTiming { sample, hop_overhead: None, step: None, kept: None },
                 );
             }
             (None, None) => self.record_latencies(&sample, None),
@@ -454,8 +460,18 @@ impl Recorder {
         wire: Option<&NetworkTiming>,
     ) {
         self.record_latencies(&pending.sample, wire);
+        if let Some(kept) = &pending.kept {
+            kept.set((pending.sample, wire.copied()));
+        }
         if let Some(step) = pending.step {
             self.record_step_latency(step, &pending.sample, wire, None);
+        }
+    }
+
+    /// Passes the timing with this ticket to a request that the sample has kept.
+    pub(crate) fn attach_kept_request(&mut self, ticket: u64, kept: &TimedSample) {
+        if let Some(pending) = self.pending_timings.get_mut(&ticket) {
+            pending.kept = Some(kept.clone());
         }
     }
 

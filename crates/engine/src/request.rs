@@ -10,5 +10,6 @@ mod last_response;
 pub(crate) mod rate_limit;
 pub mod redirect_rules;
 mod redirects;
+pub(crate) mod sampled_texts;
 pub(crate) mod unmeasured;
 pub(crate) mod write_effect;

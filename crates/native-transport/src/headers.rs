@@ -2,7 +2,7 @@
 
 use std::time::SystemTime;
 
-use fwit_engine::environment::TransportError;
+use fwit_engine::environment::{HeaderDemand, TransportError};
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::RequestHeaders;
 use fwit_quantities::units::{Micros, parse_decimal};
@@ -24,6 +24,20 @@ impl<'a> ResponseHead<'a> {
     /// The first value, if it is ASCII.
     pub fn text(&self, name: &str) -> Option<&'a str> {
         ascii_text(self.values(name).next()?)
+    }
+
+    /// Lines of `name:value`.
+    pub fn to_lines(&self) -> String {
+        let mut lines = Vec::with_capacity(512);
+        for httparse::Header { name, value } in self.headers.iter().take(HeaderDemand::MAX_HEADERS)
+        {
+            let value = value.get(..HeaderDemand::MAX_VALUE_BYTES).unwrap_or(value);
+            for part in [name.as_bytes(), b":", value, b"\n"] {
+                lines.extend_from_slice(part);
+            }
+        }
+        String::from_utf8(lines)
+            .unwrap_or_else(|invalid| String::from_utf8_lossy(invalid.as_bytes()).into())
     }
 
     /// How long `Retry-After` asks to wait: seconds, or until a date.
@@ -81,6 +95,8 @@ pub(crate) struct ResponseHeaders<'a> {
     /// The longest duration in `Server-Timing`, which is that of the whole handler.
     pub(crate) server_time: Option<Micros>,
     pub(crate) is_compressed: bool,
+    /// Whether its `Content-Length` is below 10,000, so that the body usually comes with the head.
+    pub(crate) is_short: bool,
     pub(crate) served_by: Option<&'a str>,
     pub(crate) request_id: Option<&'a str>,
 }
@@ -97,6 +113,8 @@ impl<'a> ResponseHeaders<'a> {
                 found.server_time = found.server_time.max(text().and_then(longest_server_timing));
             } else if name.eq_ignore_ascii_case("content-encoding") {
                 found.is_compressed |= ContentCoding::list(value).next().is_some();
+            } else if name.eq_ignore_ascii_case("content-length") {
+                found.is_short = value.len() <= 4;
             } else if name.eq_ignore_ascii_case("x-served-by") {
                 found.served_by = found.served_by.or_else(text);
             }

@@ -10,7 +10,9 @@ use std::sync::Arc;
 use std::{io, thread};
 
 use futures_util::future::{Either, select};
-use fwit_engine::environment::{RedirectMode, ResponseProgress, TransportError, TransportRequest};
+use fwit_engine::environment::{
+    HeaderDemand, RedirectMode, ResponseProgress, TransportError, TransportRequest,
+};
 use fwit_plan::protocol::{HttpMethod, HttpStatusSet, ProtocolRequest, RequestHeaders};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
@@ -159,6 +161,7 @@ impl SenderThreadPool {
             safe: request.safe,
             text_statuses: *call.text_statuses,
             redirects: call.redirects,
+            header_demand: call.header_demand,
             progress: progress.shared.clone(),
             response_sender,
         };
@@ -182,6 +185,7 @@ struct RequestJob {
     safe: bool,
     text_statuses: HttpStatusSet,
     redirects: RedirectMode,
+    header_demand: HeaderDemand,
     progress: Arc<ResponseProgress>,
     response_sender: oneshot::Sender<Result<Box<CompletedResponse>, TransportError>>,
 }
@@ -211,6 +215,7 @@ async fn execute_request_job(client: Rc<ThreadHttpClient>, job: RequestJob) {
         safe,
         text_statuses,
         redirects,
+        header_demand,
         progress,
         mut response_sender,
     } = job;
@@ -229,6 +234,7 @@ async fn execute_request_job(client: Rc<ThreadHttpClient>, job: RequestJob) {
         text_statuses: &text_statuses,
         redirects,
         progress: Some(&progress),
+        header_demand,
     };
     let reply =
         match select(pin!(client.send_and_handle_redirects(&call)), pin!(response_sender.closed()))

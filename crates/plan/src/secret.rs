@@ -23,7 +23,7 @@ pub use self::literals::{
 };
 pub use self::mask::{SecretMask, quotable_parts};
 pub(crate) use self::mask_style::is_marked_mask;
-pub use self::mask_style::{HEADER_MASK, fingerprint};
+pub use self::mask_style::{HEADER_MASK, fingerprint, mask_if_random};
 pub use self::missing::{
     MissingSecret, describe_missing_secrets, find_missing_secrets, with_secrets,
 };

@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::browsers::BrowserResult;
 use crate::capacity::CapacityResult;
 use crate::checks::Check;
+use crate::explanation::Explanations;
 use crate::faults::{ActiveFaultRecord, FaultResult};
 use crate::flows::FlowResult;
 use crate::health::GeneratorHealth;
@@ -27,6 +28,7 @@ use crate::latencies::EncodedHistogram;
 use crate::leadership::LeadershipHistory;
 use crate::membership::{SweepMembership, TestMembership};
 use crate::parts::{JoinedParts, PartOfRun};
+use crate::sampled_requests::SampledRequests;
 use crate::server_metrics::ServerMetrics;
 use crate::shared_view::SharedView;
 use crate::slowest::SlowRequest;
@@ -134,6 +136,12 @@ pub struct RunFile {
     /// The slowest requests of each operation, the slowest first. Absent in older files.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub slowest: Vec<SlowRequest>,
+    /// Absent in older files, imported and recovered runs, and links.
+    #[serde(default, skip_serializing_if = "SampledRequests::is_empty")]
+    pub sample: SampledRequests,
+    /// Only in a link, and in the file of a view.
+    #[serde(default, skip_serializing_if = "Explanations::is_empty")]
+    pub explanations: Explanations,
     pub concurrency: ConcurrencyStats,
     #[serde(deserialize_with = "crate::upgrade::deserialize_health")]
     pub health: GeneratorHealth,
@@ -280,6 +288,8 @@ impl RunFile {
             deliveries: None,
             errors: Vec::new(),
             slowest: Vec::new(),
+            sample: SampledRequests::default(),
+            explanations: Explanations::default(),
             concurrency: ConcurrencyStats::default(),
             health: GeneratorHealth::default(),
             checks: Vec::new(),
@@ -353,6 +363,7 @@ impl RunFile {
             subscribers: self.subscribers.clone(),
             errors: self.errors.clone(),
             slowest: self.slowest.clone(),
+            explanations: self.explanations.clone(),
             concurrency: self.concurrency,
             health: self.health.clone(),
             checks: self.checks.clone(),

@@ -14,6 +14,7 @@ pub mod checks;
 pub mod client_pauses;
 pub mod connection_settings;
 mod eviction;
+pub mod explanation;
 pub mod faults;
 #[cfg(any(test, feature = "sample"))]
 pub mod fixtures;
@@ -39,6 +40,7 @@ pub mod relabel;
 mod rounding;
 pub mod routed_reads;
 pub mod run_id;
+pub mod sampled_requests;
 mod second_percentiles;
 pub mod server_metrics;
 pub mod shared_view;

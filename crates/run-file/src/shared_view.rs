@@ -6,6 +6,7 @@ use fwit_quantities::sample::Measure;
 use fwit_stats::sections::RunEstimates;
 use serde::{Deserialize, Serialize};
 
+use crate::explanation::Explanations;
 use crate::percentiles::LatencySummary;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -18,6 +19,9 @@ pub struct SharedView {
     pub seconds: usize,
     /// The basis of a comparison's confidence intervals.
     pub estimates: Vec<(RequestScope, RunEstimates)>,
+    /// Those of the part. Empty for the whole run.
+    #[serde(default, skip_serializing_if = "Explanations::is_empty")]
+    pub explanations: Explanations,
 }
 
 /// A selection. The default is the whole file. Operations are indexes, because a comparison may

@@ -16,6 +16,7 @@ use fwit_analysis::run::{summary, warmup_check};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::load::backoff::ClientPauseTotals;
+use fwit_engine::monitoring::sample_export::export_sample;
 use fwit_engine::recorder::Recorder;
 use fwit_engine::run_state::observer::RunObserver;
 use fwit_engine::run_windows::RunWindows;
@@ -78,6 +79,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let RunWindows { start, measured_from: from, measured_to: to } =
             self.run.shared.recording.recorder.borrow().window_bounds();
         let mut file = self.assemble_run_file(ended, metadata, to, 0);
+        file.sample = export_sample(&self.run.shared);
         // If the rate changes, the latencies change too, so the hint would be wrong.
         if self.run.shared.plan.load.stages.is_empty() && file.capacity.is_none() {
             let whole = file.series.seconds.iter().take((to.since(start).0 / 1_000_000) as usize);

@@ -4,6 +4,7 @@ mod caveats;
 mod comparison;
 mod conclusion;
 mod experiment_caveats;
+pub(crate) mod explanation;
 pub(crate) mod live;
 mod run;
 mod run_caveats;

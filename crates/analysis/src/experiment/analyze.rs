@@ -243,6 +243,11 @@ pub fn assemble_experiment_result(
     file.ended = Some(outcome.ended);
     file.problem = outcome.error;
     file.periods = outcome.periods;
+    let bytes_of_sample =
+        fwit_run_file::sampled_requests::MAX_SAMPLE_BYTES / file.periods.len().max(1);
+    for period in &mut file.periods {
+        period.run.sample = std::mem::take(&mut period.run.sample).thinned(bytes_of_sample);
+    }
     file.cleanup = outcome.cleanup;
     let view = analyze_experiment(&file)?;
     file.comparisons.clone_from(&view.comparisons);

@@ -2,6 +2,7 @@
 
 use fwit_run_file::checks::Check;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::sampled_requests::MAX_SAMPLE_BYTES;
 use fwit_stats::sparse::SparseHistogram;
 
 use super::format::PeriodRecord;
@@ -39,6 +40,9 @@ pub fn period_from_run(
     PeriodRecord { pair, attempt: id.attempt, variant, started_s, leader, invalid: None, run }
 }
 
+/// The periods share the room of one sample.
+const USUAL_PERIOD_COUNT: usize = 20;
+
 /// Removes data that the analysis does not use, because an experiment's file has twenty or more
 /// runs.
 fn strip_unused_run_data(run: &mut RunFile) {
@@ -46,6 +50,7 @@ fn strip_unused_run_data(run: &mut RunFile) {
         op.response = SparseHistogram::default();
     }
     run.environment.clear();
+    run.sample = std::mem::take(&mut run.sample).thinned(MAX_SAMPLE_BYTES / USUAL_PERIOD_COUNT);
     // Checks are evaluated over all periods of a variant.
     run.checks = run.checks.iter().map(|check| Check::new(check.kind, &check.name)).collect();
 }

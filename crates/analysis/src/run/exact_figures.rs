@@ -25,6 +25,10 @@ pub(super) fn select_shared_view(part: &mut RunFile, selection: &RunSelection) {
         .take()
         .filter(|shared| shared.part == selected)
         .map(|shared| SharedView { part: RunPart::default(), ..shared });
+    if !selection.is_whole_run() {
+        part.explanations =
+            part.shared_view.as_ref().map(|it| it.explanations.clone()).unwrap_or_default();
+    }
     let is_coarse = if selection.seconds.is_some() {
         part.series.coarse.is_some()
     } else {

@@ -44,6 +44,10 @@ pub fn encode_run_link(file: &RunFile, options: &LinkOptions) -> Result<String, 
     let mut run = file.clone();
     run.homes = view.client_groups.homes().to_vec();
     run.shared_view = collect_shared_view(file, options);
+    run.explanations.clone_from(&view.file.explanations);
+    if !std::mem::take(&mut run.sample).is_empty() {
+        note_omission(&mut run, "the sample of requests");
+    }
     strip_undisplayed_data(&mut run);
     note_omission(&mut run, OMITTED_RESOLUTION_LABEL);
 
@@ -194,6 +198,7 @@ fn collect_shared_view(file: &RunFile, options: &LinkOptions) -> Option<SharedVi
         latencies: Vec::new(),
         seconds: 0,
         estimates: Vec::new(),
+        explanations: Default::default(),
     };
     if options.is_for_comparison && selection.nodes.is_empty() && !options.is_summary {
         let seconds = PerSecondLatencies::from_run(&part, *measure);
@@ -212,15 +217,13 @@ fn collect_shared_view(file: &RunFile, options: &LinkOptions) -> Option<SharedVi
     }
     if !selection.is_whole_run() {
         part.series.seconds.clear();
-        visit_latencies(
-            &part,
-            &mut summary::build_run_view(&part),
-            &mut |scope, found, summary| {
-                if [Measure::Cluster, *measure].contains(&found) {
-                    shared.latencies.push((scope, found, *summary));
-                }
-            },
-        );
+        let mut view = summary::build_run_view(&part);
+        shared.explanations.clone_from(&view.file.explanations);
+        visit_latencies(&part, &mut view, &mut |scope, found, summary| {
+            if [Measure::Cluster, *measure].contains(&found) {
+                shared.latencies.push((scope, found, *summary));
+            }
+        });
     }
     (shared.seconds + shared.latencies.len() > 0).then_some(shared)
 }

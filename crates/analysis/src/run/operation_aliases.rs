@@ -60,8 +60,13 @@ pub fn rename_operations(file: &mut RunFile, aliases: &OperationAliases) {
             .chain(file.parts.iter_mut().map(|entry| &mut entry.op))
             .chain(file.errors.iter_mut().map(|entry| &mut entry.op))
             .chain(file.reported.iter_mut().filter_map(|entry| entry.op.as_mut()))
+            .chain(file.explanations.slow.iter_mut().map(|(_, explanation)| &mut explanation.op))
+            .chain(file.explanations.failed.iter_mut().map(|explanation| &mut explanation.op))
             .filter(|name| *name == from)
             .for_each(|name| *name = to.into());
+        for request in file.sample.requests.iter_mut().filter(|request| *request.op == *from) {
+            request.op = to.into();
+        }
         move_key(&mut file.totals, from, to);
         move_key(&mut file.warmup_totals, from, to);
         file.series.seconds.iter_mut().for_each(|second| move_key(&mut second.ops, from, to));

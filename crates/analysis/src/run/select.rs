@@ -66,6 +66,7 @@ fn extract_selection_with_view(
         view.client_groups = ClientGroups::from_run(file, view.is_steady());
     }
     if let Some((from, to)) = counted_seconds(file, selection) {
+        view.file.explanations.start_at(f64::from(from));
         view.by_node = node_rows_for_time_range(file, selection, from, to);
         view.client_groups =
             ClientGroups::of_all_seconds(file, selection).in_seconds(view.client_groups);
@@ -106,6 +107,7 @@ pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
             second.parts.fill(0);
         }
     }
+    part.sample.requests.retain(|request| includes_op(&request.op));
     part.homes = match counted_seconds(file, selection) {
         // Latencies by home node are not split by the first hop.
         _ if !selection.nodes.is_empty() => Vec::new(),
@@ -144,6 +146,7 @@ fn filter_by_op_and_node(
     includes_op: &dyn Fn(&str) -> bool,
 ) {
     let has = |op: &str, node: &str| includes_op(op) && selection.includes_node(node);
+    part.sample.requests.retain(|request| has(&request.op, &request.node));
     part.counts.retain(|entry| has(&entry.op, &entry.node));
     part.latency.retain(|entry| has(&entry.op, &entry.node));
     part.censored.retain(|entry| has(&entry.op, &entry.node));
@@ -201,6 +204,11 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
     let range_us = 1_000_000 * u64::from(from)..1_000_000 * u64::from(to);
     part.slowest.retain(|slow| range_us.contains(&slow.at_us));
     part.slowest.iter_mut().for_each(|slow| slow.at_us -= range_us.start);
+    // The seconds have the requests that have ended in them.
+    part.sample.requests.retain(|request| range_us.contains(&request.end_us()));
+    for request in &mut part.sample.requests {
+        request.at_us = request.at_us.saturating_sub(range_us.start);
+    }
     remove_data_of_whole_run(part);
 }
 

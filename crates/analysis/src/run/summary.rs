@@ -47,8 +47,17 @@ pub fn build_run_view(file: &RunFile) -> RunView {
         ..view
     };
     add_percentile_curves(file, &measured, &mut view);
+    add_sample(file, &measured, &mut view);
     super::exact_figures::apply_exact_figures(file, &mut view);
     view
+}
+
+/// A link has no sample, but the explanations that its sender had.
+fn add_sample(file: &RunFile, measured: &Measurements, view: &mut RunView) {
+    if !file.sample.is_empty() {
+        view.file.explanations = super::explain::explain_run(file, measured);
+        view.file.sample.clone_from(&file.sample);
+    }
 }
 
 /// Computes only what a result's first screen shows, so that a link's first chart needs less code
@@ -74,6 +83,7 @@ pub(super) fn build_compared_view(file: &RunFile) -> RunView {
     view.distributions_by_kind = build_kind_distributions(&measured, &view);
     [view.cluster_curves, view.response_curves] = [Measure::Cluster, Measure::Response]
         .map(|measure| percentile_curves(file, &measured, measure, &[], &[]));
+    add_sample(file, &measured, &mut view);
     super::exact_figures::apply_exact_figures(file, &mut view);
     view
 }

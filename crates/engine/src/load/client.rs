@@ -413,7 +413,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             is_at_node && request.operation.kind != OperationKind::Read,
             sample,
         );
-        CompletedRequest { shared, sample, key: &chosen.key, request, exchange, new_item }.record();
+        let draw = pending.sampling.map(|(draw, _)| draw);
+        CompletedRequest { shared, sample, key: &chosen.key, request, exchange, new_item, draw }
+            .record();
         self.update_keys_and_events(sample.issued, chosen, exchange);
         self.update_routing(sample, request, exchange);
     }

@@ -1,6 +1,7 @@
 //! Measures one request of the load, from the time at which it is due to its last hop.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
 
 use fwit_plan::protocol::{OperationKind, ProtocolRequest};
 use fwit_plan::secret::ForeignText;
@@ -11,11 +12,13 @@ use fwit_stats::error_groups::ErrorGroupKey;
 
 use super::permits::{ConnectionPermit, PermitGroup};
 use super::request_log::ResponseDetails;
-use crate::environment::{Clock, TimingAvailability, Transport, TransportResponse};
+use crate::environment::{Clock, HeaderDemand, TimingAvailability, Transport, TransportResponse};
+use crate::recorder::sampler::{KeptRequest, SamplingDraw};
 use crate::recorder::{HopOverhead, StepPlace};
 use crate::records::SharedPoolItem;
 use crate::request::error_message::{KEY_PLACEHOLDER, replace_item_key_with_placeholder};
 use crate::request::exchange::{Exchange, Hop, HopObserver, OperationRequest};
+use crate::request::sampled_texts::{SampledTexts, User};
 use crate::run_state::SharedRunState;
 use crate::run_state::observer::RunObserver;
 use crate::workload::labels::ResultLabels;
@@ -37,6 +40,8 @@ pub(super) struct PendingRequest<'a, T: Transport, C: Clock> {
     current_node: Option<u16>,
     /// Set once a hop has been redirected.
     hop_overhead: Option<HopOverhead>,
+    /// Set when a request of the measured window is issued.
+    pub sampling: Option<(SamplingDraw, HeaderDemand)>,
     issued: bool,
     is_pending: bool,
 }
@@ -59,6 +64,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
             step: None,
             current_node: None,
             hop_overhead: None,
+            sampling: None,
             issued: false,
             is_pending: true,
         }
@@ -99,11 +105,10 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
         self.sample.sent = now;
         self.current_node = Some(self.sample.first_node);
         self.issued = true;
-        shared.recording.recorder.borrow_mut().record_request_issued(
-            self.sample.op,
-            self.sample.first_node,
-            now,
-        );
+        let mut recorder = shared.recording.recorder.borrow_mut();
+        recorder.record_request_issued(self.sample.op, self.sample.first_node, now);
+        self.sampling =
+            shared.recording.is_measured(now).then(|| recorder.sampler.draw(&self.sample));
     }
 
     /// Records that its next hop is being sent. `redirect` is the time of the previous hop and of
@@ -181,6 +186,10 @@ impl<T: Transport, C: Clock> Drop for PendingRequest<'_, T, C> {
 }
 
 impl<T: Transport, C: Clock> HopObserver for PendingRequest<'_, T, C> {
+    fn header_demand(&self) -> HeaderDemand {
+        self.sampling.map_or(HeaderDemand::NONE, |(_, demand)| demand)
+    }
+
     fn record_hop(&mut self, request: &ProtocolRequest<'_>, reply: Option<&TransportResponse>) {
         let sample = &mut self.sample;
         sample.bytes.sent += request.body_bytes().len() as u64;
@@ -260,6 +269,7 @@ pub(super) struct CompletedRequest<'a, 'r, T, C> {
     pub exchange: &'a Exchange,
     /// The item that it has created.
     pub new_item: Option<&'a SharedPoolItem>,
+    pub draw: Option<SamplingDraw>,
 }
 
 impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
@@ -269,6 +279,7 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
             shared.recording.recorder.borrow_mut().record_status(exchange.received_status());
             self.record_redirects();
             self.record_if_slow();
+            self.offer_to_sample();
         }
         let error = (!sample.outcome.is_success()).then(|| self.record_failure());
         if shared.transport.request_log().is_some() {
@@ -371,6 +382,58 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
             None => String::new(),
         };
         slowest.add(*self.sample, &key, self.request_id().as_deref());
+    }
+
+    fn offer_to_sample(&self) {
+        let CompletedRequest { shared, sample, exchange, .. } = *self;
+        let Some(draw) = self.draw.filter(|_| sample.outcome != RequestOutcome::Aborted) else {
+            return;
+        };
+        let timing = exchange.reply().map(|reply| &reply.network_timing);
+        let known = timing.and_then(TimingAvailability::known);
+        let latency = sample.latency_breakdown(known).redirect_plus_service_time();
+        let selected = shared.recording.recorder.borrow_mut().sampler.select(draw, sample, latency);
+        let Some(importance) = selected else { return };
+
+        let leader = shared.recording.leadership.borrow().current_leader();
+        let kept = KeptRequest {
+            timed: Rc::new(Cell::new((*sample, known.copied()))),
+            status: exchange.received_status(),
+            is_at_leader: leader.zip(sample.responding_node).map(|(leader, node)| leader == node),
+            texts: self.texts_for_sample(),
+        };
+        let mut recorder = shared.recording.recorder.borrow_mut();
+        if let Some(TimingAvailability::Pending(ticket)) = timing {
+            recorder.attach_kept_request(*ticket, &kept.timed);
+        }
+        recorder.sampler.keep(draw, importance, kept);
+    }
+
+    fn texts_for_sample(&self) -> SampledTexts {
+        let CompletedRequest { shared, sample, request, exchange, .. } = *self;
+        let operation = request.operation;
+        let has_own_state =
+            shared.plan.has_identity_per_client() || request.keeps_cookies(&shared.protocol);
+        let user = User {
+            client: has_own_state.then_some(sample.client),
+            data_lines: request.data_lines(),
+        };
+        // The key of an item is from a response.
+        let has_generated_key = request.item().is_none() && operation.sends_key();
+        let captured = exchange.captured.iter().flat_map(|captured| &captured.values);
+        let mut new_values = Vec::from_iter(captured.map(|(_, value)| value.text.clone()));
+        new_values.extend(self.new_item.map(|item| item.borrow().key.unmasked().to_owned()));
+        let reply = exchange.reply();
+        SampledTexts::new(
+            &operation.generated_values_in(&request.http.path),
+            reply.and_then(|reply| reply.all_headers.as_ref()),
+            (
+                reply.and_then(|reply| reply.id.as_ref()),
+                if has_generated_key { self.key } else { "" },
+            ),
+            user,
+            shared.redactor_for(request).with_secrets(&new_values),
+        )
     }
 
     /// Returns the message.

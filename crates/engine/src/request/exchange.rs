@@ -13,6 +13,7 @@ use fwit_stats::error_groups::DataLine;
 
 use super::captured_url::UrlTarget;
 use super::redirect_rules::{ReachedPage, redirect_target_label};
+use crate::environment::HeaderDemand;
 use crate::environment::{PartialResponse, TimingAvailability, TransportError, TransportResponse};
 use crate::identity::cookies::SharedJar;
 use crate::identity::state::Identity;
@@ -46,6 +47,10 @@ pub(crate) struct Hop {
 
 /// What differs between measured and unmeasured requests on their way through the nodes.
 pub(crate) trait HopObserver {
+    fn header_demand(&self) -> HeaderDemand {
+        HeaderDemand::NONE
+    }
+
     fn record_hop(&mut self, _request: &ProtocolRequest<'_>, _reply: Option<&TransportResponse>) {}
 
     /// The node has not executed the request, and the search for the next node begins.

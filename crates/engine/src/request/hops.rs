@@ -74,6 +74,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let progress = ResponseProgress::default();
             let call = TransportRequest {
                 progress: Some(&progress),
+                header_demand: observer.header_demand(),
                 address,
                 base,
                 request: http,

@@ -48,6 +48,7 @@ pub async fn send_request(
     transport
         .send(&TransportRequest {
             progress: None,
+            header_demand: fwit_engine::environment::HeaderDemand::NONE,
             address: 0,
             base,
             request,

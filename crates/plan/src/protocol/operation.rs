@@ -333,6 +333,11 @@ impl Operation {
         })
     }
 
+    /// See [`TextTemplate::generated_values`](super::template::TextTemplate::generated_values).
+    pub fn generated_values_in<'a>(&self, path: &'a str) -> Vec<(String, &'a str)> {
+        self.request.path.generated_values(path)
+    }
+
     pub fn sends_key(&self) -> bool {
         self.request.uses_variable(TemplateVariable::Key)
     }

@@ -160,6 +160,37 @@ impl TextTemplate {
         })
     }
 
+    /// The generated values in a `path` that this template has rendered. Each has its place: `?size`
+    /// for a query parameter, and `/2` for the second segment.
+    pub fn generated_values<'a>(&self, path: &'a str) -> Vec<(String, &'a str)> {
+        let mut values = Vec::new();
+        let mut at = 0;
+        for (index, segment) in self.segments.iter().enumerate() {
+            let Some((before, rest)) = path.split_at_checked(at) else { break };
+            let length = match (segment, self.segments.get(index + 1)) {
+                (TemplateSegment::Text(text), _) => rest.starts_with(text).then_some(text.len()),
+                (_, Some(TemplateSegment::Text(next))) => rest.find(next),
+                (_, None) => Some(rest.len()),
+                // Nothing shows where the next placeholder begins.
+                _ => None,
+            };
+            let Some(length) = length else { break };
+            if let TemplateSegment::Placeholder(Placeholder::Generated(_), _) = segment {
+                let place = match before.split_once('?') {
+                    Some((_, query)) => {
+                        let parameter =
+                            query.rsplit('&').next().and_then(|it| it.split('=').next());
+                        format!("?{}", parameter.unwrap_or_default())
+                    }
+                    None => format!("/{}", before.matches('/').count()),
+                };
+                values.push((place, &rest[..length]));
+            }
+            at += length;
+        }
+        values
+    }
+
     pub fn uses_variable(&self, variable: TemplateVariable) -> bool {
         self.placeholders().iter().any(|(found, _)| **found == Placeholder::Variable(variable))
     }

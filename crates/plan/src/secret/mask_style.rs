@@ -44,6 +44,12 @@ pub(super) fn fingerprint_mask(value: &str) -> String {
     format!("{MARKED_MASK_START}{}", fingerprint(value))
 }
 
+/// A text that has a long random value is replaced by the mask with its fingerprint.
+pub fn mask_if_random(text: &str) -> String {
+    let mut words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"+/-_.".contains(c));
+    if words.any(super::names::is_random_literal) { fingerprint_mask(text) } else { text.into() }
+}
+
 /// `left-out-1-copy`, for a credential outside its own header or field.
 pub(super) fn copy_mask(number: usize) -> String {
     format!("{MARKED_MASK_START}{number}{COPY_MASK_END}")

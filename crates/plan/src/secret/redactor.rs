@@ -59,6 +59,11 @@ impl Redactor {
         self.replace_secrets(text.unmasked())
     }
 
+    /// Whether the text has a secret that was registered. This is much faster than masking it.
+    pub fn has_known_secret(&self, text: &str) -> bool {
+        self.masks.iter().any(|mask| mask.is_found_in(text.as_bytes()))
+    }
+
     /// Takes bounded time. Shorten a text only after this, because a part of a secret would not be
     /// recognized.
     pub fn redact_beginning(&self, text: &ForeignText) -> String {

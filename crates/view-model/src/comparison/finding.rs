@@ -9,6 +9,7 @@ use fwit_analysis::judgement::series::JudgedStep;
 use fwit_analysis::judgement::standings::Advantage;
 use fwit_analysis::judgement::trade_off::{Clause, TradeOff};
 use fwit_analysis::judgement::{Conclusion, JudgedMetric, Metric, Scope};
+use fwit_analysis::run::explain::group_changes::GroupChanges;
 use fwit_analysis::run::view::{Outage, RunView};
 use fwit_quantities::sides::Sides;
 
@@ -113,6 +114,7 @@ pub enum ComparisonFinding<'a> {
     /// The routing has replaced the first read by the second.
     ReplacedRead(String, String),
     OtherMix,
+    RequestGroups(GroupChanges),
     SaturatedLeader {
         rate_per_s: f64,
         is_routing_compared: bool,
@@ -168,11 +170,12 @@ pub enum ComparisonFinding<'a> {
 }
 
 impl ComparisonFinding<'_> {
-    /// Whether it is, or may be, a cost. That matters more than what was changed.
+    /// Whether it is a cost, may be one, or says which requests have changed.
     pub fn precedes_changes_of_setup(&self) -> bool {
         matches!(
             self,
             ComparisonFinding::Check(_)
+                | ComparisonFinding::RequestGroups(_)
                 | ComparisonFinding::FurtherChanges(_)
                 | ComparisonFinding::OpenFigures(
                     OpenFigures::Unproven(_) | OpenFigures::ThinTails(_)

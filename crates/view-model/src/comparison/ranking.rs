@@ -89,7 +89,11 @@ pub fn rank_comparison<'a>(
     let assumption = caveats
         .has(Cause::AssumedDirection)
         .then_some(ComparisonFinding::Caveat(Cause::AssumedDirection));
-    if let Some(explanation) = assumption.or_else(|| causes::find_cause_of_change(input, &ranked)) {
+    let cause = || {
+        causes::find_cause_of_change(input, &ranked)
+            .or_else(|| causes::find_request_groups(input, &ranked))
+    };
+    if let Some(explanation) = assumption.or_else(cause) {
         ranked.findings.insert(1, explanation);
     }
     let problem = match experiment {

@@ -13,9 +13,11 @@ use fwit_analysis::run::view::{
     ThroughputRecovery, WriteGap,
 };
 use fwit_quantities::units::Micros;
+use fwit_run_file::explanation::Explanation;
 use fwit_run_file::faults::{FaultResult, RollingStep};
 use fwit_run_file::flows::FlowStepResult;
 use fwit_run_file::verification::NonLinearizableHistory;
+use fwit_stats::slow_group::SlowGroup;
 
 use super::checks::{CheckProblem, SeriousFailure};
 use super::nodes::Slowness;
@@ -89,10 +91,14 @@ pub(crate) enum RunFinding<'a> {
     /// With the most that the load generator has added to it, µs, if that is much.
     Speed(Speed<'a>, Option<(LoadGenerator, f64)>),
 
+    /// With its operation.
+    SlowGroup(&'a SlowGroup, &'a str),
     /// Of another time than the latency at the cluster.
     MedianOf(Measure),
 
     // What explains it.
+    SlowRequests(&'a Explanation),
+    FailedRequests(&'a Explanation),
     ClientGroups(GroupFigures),
     SlowClients(SlownessCause),
     SlowNode(&'a NodeRecord, Slowness),

@@ -16,6 +16,7 @@ use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::stages::LatencyRecovery;
 use fwit_analysis::run::view::{OperationKind, Percentile, RunProblem, RunView};
 use fwit_quantities::units::Micros;
+use fwit_run_file::explanation::Attribute;
 
 use super::checks::{CheckProblem, SeriousFailure};
 use super::cors::{find_likely_cors_errors, find_preflights};
@@ -144,7 +145,8 @@ fn rank_by_speed(run: &RunView, delay: ClientDelay) -> RankedRun<'_> {
     }
     let has_notable_errors = failures::are_notable(run.total.error_share());
     let errors = failing_nodes.or(has_notable_errors.then_some(RunFinding::ErrorShare));
-    let problems = Vec::from_iter(errors.into_iter().chain(lost_nodes));
+    let cause_of_errors = errors.as_ref().and_then(|errors| find_cause_of_errors(run, errors));
+    let problems = Vec::from_iter(errors.into_iter().chain(cause_of_errors).chain(lost_nodes));
     if let Some(slowdown) = find_slow_stage(run).filter(|_| delay.is_none()) {
         return problems.into_iter().chain(slowdown).collect();
     }
@@ -168,8 +170,28 @@ fn rank_by_speed(run: &RunView, delay: ClientDelay) -> RankedRun<'_> {
         let findings = [speed, RunFinding::ClientGroups(groups)].into_iter().chain(cause);
         return RankedRun { states_only_medians, ..findings.collect() };
     }
+    if let Some((group, explanation)) = &run.file.explanations.slow
+        && shift.is_none()
+        && !run.client_groups.has_groups()
+    {
+        // The slow group has the median too.
+        let speed = (!matches!(speed, RunFinding::Speed(Speed::Medians(_), None))).then_some(speed);
+        let slow =
+            [RunFinding::SlowGroup(group, &explanation.op), RunFinding::SlowRequests(explanation)];
+        let findings = problems.into_iter().chain(speed).chain(slow);
+        return RankedRun { states_only_medians, ..findings.collect() };
+    }
     let findings = problems.into_iter().chain([speed]).chain(cause);
     RankedRun { has_distant_leader, states_only_medians, ..findings.collect() }
+}
+
+/// `None` if it would only repeat that `errors` are at a node.
+fn find_cause_of_errors<'a>(run: &'a RunView, errors: &RunFinding) -> Option<RunFinding<'a>> {
+    let explanation =
+        run.file.explanations.failed.as_ref().filter(|it| !it.condition.is_empty())?;
+    let names_node = explanation.condition.iter().any(|term| term.attribute == Attribute::Node);
+    (matches!(errors, RunFinding::ErrorShare) || !names_node)
+        .then_some(RunFinding::FailedRequests(explanation))
 }
 
 fn has_nearer_nodes(explanation: &LatencyExplanation) -> bool {

@@ -128,6 +128,9 @@ pub(super) fn describe(finding: &ComparisonFinding, names: Names) -> Option<Stri
         ComparisonFinding::ReplacedRead(planned, sent) => {
             format!("The reads differ too: one side sent “{sent}” instead of “{planned}”.")
         }
+        ComparisonFinding::RequestGroups(changes) => {
+            super::explanation::describe_group_changes(changes)?
+        }
         ComparisonFinding::OtherMix => "The mix of operations differs too.".into(),
         ComparisonFinding::SaturatedLeader { rate_per_s, is_routing_compared } => {
             let consequence = match is_routing_compared {

@@ -16,6 +16,7 @@ use fwit_quantities::units::{Micros, capitalize};
 use fwit_run_file::faults::FaultResult;
 use fwit_run_file::flows::FlowStepResult;
 
+use super::explanation::{describe_failed, describe_slow, describe_slow_group};
 use crate::latency_format::percentile_cell;
 use crate::number_format::{
     format_count_with_noun, format_elapsed, format_integer, format_ms, format_percent,
@@ -135,6 +136,9 @@ pub(super) fn describe(run: &RunView, finding: &RunFinding) -> Option<String> {
             format!("The {} time is {median} ms (median).", measure.label())
         }
 
+        RunFinding::SlowGroup(group, op) => describe_slow_group(run, group, op),
+        RunFinding::SlowRequests(explanation) => describe_slow(run, explanation),
+        RunFinding::FailedRequests(explanation) => describe_failed(run, explanation),
         RunFinding::ClientGroups(groups) => groups.describe() + ".",
         RunFinding::SlowClients(cause) => cause.describe(run),
         RunFinding::SlowNode(NodeRecord { name, .. }, Slowness::RoundTrip(times)) => {

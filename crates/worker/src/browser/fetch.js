@@ -36,6 +36,12 @@ async function readBody(response, wantsText) {
   return decoder ? { bytes, text: text + decoder.decode() } : { bytes };
 }
 
+// Lines of `name:value`, for the headers that CORS exposes. The engine has the same limits.
+function listHeaders(response) {
+  const lines = Array.from(response.headers, ([name, value]) => `${name}:${value.slice(0, 256)}\n`);
+  return lines.slice(0, 100).join("");
+}
+
 function randomHex(bytes) {
   const random = crypto.getRandomValues(new Uint8Array(bytes));
   return Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -57,7 +63,8 @@ export class JsFetchClient {
   }
 
   // Few requests have `extras`: a binary body or undefined, then the names of headers to return.
-  async send(slot, generation, url, method, headers, body, extras, textFrom, follow, usesCache) {
+  // All headers are returned from the time `listFromMs` on, and for an error if `listsForError`.
+  async send(slot, generation, url, method, headers, body, extras, textFrom, follow, usesCache, listFromMs, listsForError) {
     const { signal } = (this.controllers[slot] ??= new AbortController());
     this.statuses[slot] = 0;
     let status = 0;
@@ -116,6 +123,9 @@ export class JsFetchClient {
       }
       const id = trace ?? response.headers.get(this.idHeader);
       if (id !== null) extra = { ...extra, id };
+      if (performance.now() >= listFromMs || (listsForError && status >= 400)) {
+        extra = { ...extra, headers: listHeaders(response) };
+      }
       if (status === 429 || status === 503) {
         extra = { ...extra, retryAfter: response.headers.get("Retry-After") ?? undefined };
       }

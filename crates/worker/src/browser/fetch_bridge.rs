@@ -13,7 +13,7 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker, ready};
 
-use fwit_engine::environment::{PartialResponse, ResponseProgress};
+use fwit_engine::environment::{HeaderDemand, PartialResponse, ResponseProgress};
 use fwit_plan::plan::ClusterConfig;
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::*;
@@ -44,6 +44,8 @@ extern "C" {
         min_status_needing_text: u16,
         follow_redirects: bool,
         allows_caching: bool,
+        lists_headers_from_ms: f64,
+        lists_headers_for_error: bool,
     );
     #[wasm_bindgen(method)]
     fn abort(this: &JsFetchClient, slot: u32);
@@ -78,6 +80,8 @@ extern "C" {
     fn id(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter)]
     fn captured(this: &ResponseDetails) -> Option<Vec<String>>;
+    #[wasm_bindgen(method, getter)]
+    fn headers(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter, js_name = maxAge)]
     fn max_age(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter, js_name = retryAfter)]
@@ -113,6 +117,7 @@ pub(super) struct FetchResponse {
     pub(super) id: Option<String>,
     /// The values of the request's captured headers, in their order; empty where one is missing.
     pub(super) captured_headers: Vec<String>,
+    pub(super) all_headers: Option<String>,
     /// The header `Retry-After`, for statuses that may have it.
     pub(super) retry_after: Option<String>,
 }
@@ -135,6 +140,7 @@ pub(super) struct FetchRequest<'a> {
     /// Whether the browser may cache the preflight, and the response to a GET as far as the node
     /// allows.
     pub(super) allows_caching: bool,
+    pub(super) header_demand: HeaderDemand,
 }
 
 #[derive(Debug)]
@@ -163,6 +169,7 @@ impl FetchBridge {
                     response.leader_hint = extra.hint();
                     response.id = extra.id();
                     response.captured_headers = extra.captured().unwrap_or_default();
+                    response.all_headers = extra.headers();
                     response.text = extra.text();
                     response.final_url = extra.url();
                     response.served_by = extra.served_by();
@@ -221,6 +228,8 @@ impl FetchBridge {
             request.min_status_needing_text,
             request.follow,
             request.allows_caching,
+            request.header_demand.from.0 as f64 / 1e3,
+            request.header_demand.for_error,
         );
         FetchFuture { bridge: self, slot, is_finished: false, progress }
     }

@@ -158,6 +158,7 @@ impl Transport for FetchTransport {
             min_status_needing_text: call.text_statuses.lowest().unwrap_or(u16::MAX),
             follow: call.follows_any_redirect(),
             allows_caching,
+            header_demand: call.header_demand,
         };
         let preflight = (inner.traces || !call.request.is_cors_simple())
             && inner.preflights.borrow_mut().predict(call.base, request.url, now, allows_caching);
@@ -285,6 +286,7 @@ fn to_transport_response(
         leader: response.leader.map(|url| without_gateway_tokens(&url).into()),
         leader_hint: response.leader_hint.map(Into::into),
         id: response.id.map(Into::into),
+        all_headers: response.all_headers.map(Into::into),
         headers: Vec::from_iter(headers).into(),
         retry_after: retry_after_s.map(Micros::from_secs),
         final_url: response.final_url.map(Into::into),

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::{ErrorGroup, RunFile};
 use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_run_file::sampled_requests::{MAX_SAMPLE_BYTES, SampledRequest, SampledRequests};
 use fwit_run_file::slowest::SlowRequest;
 use fwit_run_file::timeline::RunEndReason;
 use fwit_run_file::verification::{
@@ -35,6 +36,9 @@ struct FromPart<T> {
 pub(super) struct MergedErrorsAndViolations {
     errors: MergedErrors,
     slowest: Vec<FromPart<SlowRequest>>,
+    sampled: Vec<FromPart<SampledRequest>>,
+    /// Whether a part has requests but no sample, so that the others would misrepresent the run.
+    lacks_sample: bool,
     /// `None` until a part has verified something.
     verification: Option<MergedVerification>,
     /// Parts whose writes were not checked.
@@ -48,6 +52,11 @@ impl MergedErrorsAndViolations {
         for slow in std::mem::take(&mut run.slowest) {
             let at_us = start_us.saturating_add_unsigned(slow.at_us);
             self.slowest.push(FromPart { at_us, part, value: slow });
+        }
+        self.lacks_sample |= run.sample.is_empty() && !run.latency.is_empty();
+        for request in std::mem::take(&mut run.sample).into_requests() {
+            let at_us = start_us.saturating_add_unsigned(request.at_us);
+            self.sampled.push(FromPart { at_us, part, value: request });
         }
         // An interrupted part has checked its reads, but has not read its writes back.
         if run.verification.is_none() || run.ended == RunEndReason::Recovered {
@@ -84,6 +93,21 @@ impl MergedErrorsAndViolations {
             *count <= SLOWEST_PER_OPERATION
         });
         all
+    }
+
+    pub(super) fn take_sample(
+        &mut self,
+        run_start_us: i64,
+        clients: &[ClientRange],
+    ) -> SampledRequests {
+        let to_merged =
+            |FromPart { at_us, part, value }: FromPart<SampledRequest>| SampledRequest {
+                at_us: micros_since(run_start_us, at_us),
+                client: merged_client_number(clients, part, value.client),
+                ..value
+            };
+        let requests = self.sampled.drain(..).filter(|_| !self.lacks_sample).map(to_merged);
+        SampledRequests::new(requests.collect(), MAX_SAMPLE_BYTES)
     }
 
     /// The groups of errors, most frequent first, and the verification results.

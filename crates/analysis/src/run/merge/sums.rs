@@ -134,6 +134,7 @@ impl RunSums {
             nodes: _,
             errors: _,
             slowest: _,
+            sample: _,
             verification: _,
             // These need a common time axis, which only `RunMerger` has.
             series: _,
@@ -167,6 +168,7 @@ impl RunSums {
             reported: _,
             left_out: _,
             shared_view: _,
+            explanations: _,
             opened_from: _,
         } = run;
         self.value_seed = self.value_seed.or(value_seed);
@@ -231,6 +233,7 @@ impl RunSums {
         self.measurements.to_canonical().write_to_run(merged);
         merged.nodes = self.nodes.into_node_records(measured_s);
         merged.slowest = self.findings.take_slowest_requests(start_us, client_ranges);
+        merged.sample = self.findings.take_sample(start_us, client_ranges);
         (merged.errors, merged.verification) =
             self.findings.into_errors_and_verification(start_us, client_ranges);
         merged.statuses = self.statuses;

@@ -3,6 +3,7 @@
 use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::single_run::saturated_leader_rate;
 use fwit_analysis::judgement::{Conclusion, Subject};
+use fwit_analysis::run::explain::group_changes::GroupChanges;
 use fwit_analysis::run::view::RunView;
 use fwit_quantities::sides::Sides;
 
@@ -74,6 +75,19 @@ pub(super) fn explain_conclusion<'a>(
         Conclusion::Masked(..) if of_groups.is_empty() => caveat(Some(Cause::ClientDelay)),
         _ => of_groups,
     }
+}
+
+/// For a changed latency of two single runs. Groups of clients have their own findings.
+pub(super) fn find_request_groups<'a>(
+    input: HeadlineInput,
+    ranked: &RankedFindings,
+) -> Option<ComparisonFinding<'a>> {
+    ranked
+        .focus
+        .figures
+        .iter()
+        .find(|it| it.verdict.is_change() && it.estimate.metric.is_latency())?;
+    input.request_groups().filter(GroupChanges::has_change).map(ComparisonFinding::RequestGroups)
 }
 
 /// Then the routing is not all that has changed, and gets no credit.
