@@ -62,6 +62,7 @@ enum Kind {
 }
 
 /// Every third response is an error that quotes one of its request's secrets, without its context.
+/// The others repeat them all in headers.
 fn start_server() -> RestApi {
     let api = RestApi::default();
     let mut count = 0;
@@ -80,7 +81,16 @@ fn start_server() -> RestApi {
             _ if count % 3 == 0 && !secrets.is_empty() => {
                 (403, json!({ "error": secrets[count / 3 % secrets.len()] }))
             }
-            _ => (200, json!({})),
+            _ => {
+                let echoes =
+                    secrets.iter().enumerate().map(|(n, it)| format!("X-Echo-{n}: for {it}"));
+                let timings = secrets.iter().map(|it| format!("Server-Timing: {it};dur=0"));
+                let id = secrets
+                    .get(count % secrets.len().max(1))
+                    .map(|it| format!("X-Request-Id: {it}"));
+                let headers = echoes.chain(timings).chain(id).chain(["X-Pool: public-pool".into()]);
+                (200, json!({ "headers": Vec::from_iter(headers) }))
+            }
         })
     });
     api
@@ -271,6 +281,8 @@ fn assert_no_secret_escapes(source: Source, kind: Kind) {
         outputs.push(("file name".into(), path.display().to_string()));
         outputs.extend(outputs_of(folder, &path));
     }
+    let has_sample = outputs.iter().any(|(_, text)| text.contains("public-pool"));
+    assert!(has_sample || kind != Kind::Run, "{case}");
     for (name, text) in outputs {
         assert_eq!(secrets_in(&text), [""; 0], "{case}: {name}");
     }

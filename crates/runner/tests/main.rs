@@ -12,6 +12,7 @@ mod cluster;
 mod docs;
 mod engine;
 mod experiment;
+mod explain;
 mod formats;
 mod hostile;
 mod link;

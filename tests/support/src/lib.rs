@@ -8,6 +8,7 @@ pub mod generated_flows;
 pub mod insi;
 pub mod linearizability;
 pub mod native_server;
+pub mod planted_cause;
 pub mod raw_server;
 pub mod redirecting_api;
 pub mod rest_api;

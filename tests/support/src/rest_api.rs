@@ -240,21 +240,22 @@ fn serve_connection(mut stream: &TcpStream, state: &Mutex<ApiState>, start: Inst
         let location = location_of(status, &body)
             .map(|path| format!("Location: {path}\r\n"))
             .unwrap_or_default();
-        let cookies =
-            String::from_iter(cookies_of(&body).map(|cookie| format!("Set-Cookie: {cookie}\r\n")));
+        let cookies = cookies_of(&body).map(|cookie| format!("Set-Cookie: {cookie}\r\n"));
+        let further = body["headers"].as_array().into_iter().flatten().filter_map(Value::as_str);
+        let headers = String::from_iter(cookies.chain(further.map(|line| format!("{line}\r\n"))));
         let retry_after = body["retry_after"].as_u64();
         let retry_after = retry_after.map(|s| format!("Retry-After: {s}\r\n")).unwrap_or_default();
         let body = body_text(&body);
         let cors = if state.lock().unwrap().omits_cors { "" } else { CORS_HEADERS };
         let response = format!(
-            "HTTP/1.1 {status} S\r\nContent-Length: {}\r\n{location}{retry_after}{cookies}{cors}\r\n{body}",
+            "HTTP/1.1 {status} S\r\nContent-Length: {}\r\n{location}{retry_after}{headers}{cors}\r\n{body}",
             body.len()
         );
         stream.write_all(response.as_bytes()).ok()?;
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct ScriptedEvents(VecDeque<EventStreamItem>);
 
 impl EventStream for ScriptedEvents {

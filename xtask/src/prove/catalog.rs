@@ -11,7 +11,7 @@ pub(super) const CI_STUDIES: [StudyInvocation; 3] = [
     StudyInvocation { name: "latency_group_rates", arguments: &["4", "4"] },
 ];
 
-pub const ALL_PROOFS: [ValidationProof; 32] = [
+pub const ALL_PROOFS: [ValidationProof; 33] = [
     ValidationProof {
         name: "slow",
         description: "the tests whose name starts with `slow_`: long simulations, most accessibility \
@@ -63,6 +63,15 @@ pub const ALL_PROOFS: [ValidationProof; 32] = [
             StudyInvocation { name: "single_run_coverage", arguments: &["2000"] },
             StudyInvocation { name: "experiment_power", arguments: &["1000", "300"] },
         ]),
+    },
+    ValidationProof {
+        name: "explanations",
+        description: "how often the explanation of slow requests is right (docs/dev/evidence.md)",
+        duration: "5 min",
+        method: ProofMethod::Studies(&[StudyInvocation {
+            name: "explanation_rates",
+            arguments: &[],
+        }]),
     },
     ValidationProof {
         name: "steps",

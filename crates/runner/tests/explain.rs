@@ -1,0 +1,89 @@
+//! A run's sample, from the engine to the headline. `cargo xtask prove explanations` measures the
+//! error rates.
+
+use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
+use fwit_analysis::run::select::{RunSelection, build_selection_view};
+use fwit_analysis::run::summary::{build_first_screen_view, build_run_view};
+use fwit_analysis::run::view::{Measure, RunView};
+use fwit_run_file::sampled_requests::MAX_SAMPLED_REQUESTS;
+use fwit_test_support::planted_cause::{Cause, run_with_cause};
+use fwit_view_model::answer::Answer;
+
+fn headline_of(run: &RunView) -> String {
+    Answer::from_run(run).headline.to_line().replace(char::is_whitespace, " ")
+}
+
+#[test]
+fn each_planted_cause_is_named_and_no_other() {
+    for (cause, seed) in Cause::PLANTED.into_iter().chain(Cause::ABSENT).zip(1_000..) {
+        let file = run_with_cause(cause, if seed % 2 == 0 { 2_000 } else { 12_000 }, seed);
+        assert!(cause.is_named_in(&file), "{cause:?}: {}", headline_of(&build_run_view(&file)));
+    }
+}
+
+#[test]
+fn a_small_run_keeps_all_requests_and_a_large_one_their_number() {
+    for (requests, is_complete) in [(1_000, true), (30_000, false)] {
+        let file = run_with_cause(Cause::Header, requests, 1);
+        let (sample, counts) = (&file.sample, &file.totals["get"]);
+        assert_eq!(sample.is_complete(), is_complete);
+        assert!(
+            sample.requests.len() <= MAX_SAMPLED_REQUESTS
+                && sample.requests.iter().all(|it| it.has_headers)
+        );
+        let estimate = sample.requests.iter().map(|request| request.weight).sum::<f64>()
+            / counts.issued as f64;
+        assert!((estimate - 1.0).abs() <= if is_complete { 0.0 } else { 0.06 }, "{estimate}");
+        assert_eq!(sample.constant_labels["server"], "test");
+        assert!(
+            sample
+                .requests
+                .iter()
+                .all(|it| matches!(it.label("?page"), Some("1" | "2" | "3" | "4")))
+        );
+    }
+}
+
+#[test]
+fn the_headline_has_the_figures_of_a_recount() {
+    let file = run_with_cause(Cause::TwoHeaders, 2_000, 2);
+    let view = build_run_view(&file);
+    let (group, explanation) = view.file.explanations.slow.clone().unwrap();
+    let mut latencies_us =
+        Vec::from_iter(file.sample.requests.iter().map(|request| request.took_us));
+    latencies_us.sort_unstable();
+    let (others, slow) =
+        latencies_us.split_at(latencies_us.partition_point(|us| *us < group.from_us));
+    assert_eq!(group.share, slow.len() as f64 / latencies_us.len() as f64);
+    for (shown_us, all_us) in [(group.median_us, slow), (group.median_of_others_us, others)] {
+        assert!((shown_us as f64 / all_us[(all_us.len() - 1) / 2] as f64 - 1.0).abs() < 0.002);
+    }
+    assert!((explanation.groups.iter().map(|group| group.share).sum::<f64>() - 1.0).abs() < 1e-9);
+    let headline = headline_of(&view);
+    assert!(headline.starts_with("Most requests take "), "{headline}");
+    assert!(
+        headline.ends_with("All of the slow ones have “X-Cache: MISS” and “X-Upstream: app-2”."),
+        "{headline}"
+    );
+}
+
+#[test]
+fn a_link_keeps_the_finding_of_its_selection_without_the_sample() {
+    let file = run_with_cause(Cause::StallOfNode, 3_000, 3);
+    let selection = RunSelection { seconds: Some((2, 18)), ..RunSelection::default() };
+    let options = LinkOptions { selection: selection.clone(), ..LinkOptions::default() };
+    let linked = decode_run_link(&encode_run_link(&file, &options).unwrap()).unwrap();
+    assert!(linked.sample.is_empty());
+    let headline = headline_of(&build_run_view(&file));
+    assert!(headline.contains("went to n2, which stalled 5 times, about every"), "{headline}");
+    assert_eq!(headline_of(&build_first_screen_view(&linked, Measure::Cluster)), headline);
+    let [sent, received] =
+        [&file, &linked].map(|file| headline_of(&build_selection_view(file, &selection).run));
+    assert!(sent == received && sent != headline && sent.contains("n2"), "{sent}\n{received}");
+}
+
+#[test]
+fn slow_requests_without_a_cause_are_called_so() {
+    let headline = headline_of(&build_run_view(&run_with_cause(Cause::Chance, 2_000, 4)));
+    assert!(headline.contains("Nothing that fwit records sets the slow ones apart."), "{headline}");
+}
