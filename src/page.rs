@@ -43,6 +43,7 @@ mod plan_form;
 mod preview;
 mod printing;
 mod published;
+mod request_controls;
 mod rerun_dialog;
 mod resource;
 mod result;

@@ -10,6 +10,7 @@ use fwit_view_model::document::{
     Block, ChartPanel, ChartSync, ColumnHeader, DocumentTable, PageControl, RowKind, StatusNote,
     html,
 };
+use fwit_view_model::page::request_filters::RequestFilters;
 use leptos::prelude::*;
 
 use super::chart::{ChartFigure, SelectedRange};
@@ -26,6 +27,7 @@ pub struct DocumentInteraction {
     pub range: Option<SelectedRange>,
     /// Of an enlarged chart whose x axis is not the run's time.
     pub zoom: Option<SelectedRange>,
+    pub requests: Option<RwSignal<RequestFilters>>,
     /// Called with the index of a run whose point was clicked.
     pub open_run: Option<Callback<usize>>,
     /// Called after a click anywhere else in a plot.
@@ -306,10 +308,13 @@ pub fn render_chart_panel(
         let chart = Signal::derive(move || chart.get().unwrap_or_else(|| first.clone()));
         let DocumentInteraction { cursor, time_range, range, .. } =
             if link == ChartSync::Time { interaction } else { DocumentInteraction::default() };
-        let on_pick = interaction.open_run.filter(|_| link == ChartSync::Runs);
+        let requests = interaction.requests.filter(|_| link == ChartSync::Requests);
+        let open_request =
+            requests.map(|it| Callback::new(move |index| it.write().opened = Some(index)));
+        let on_pick = interaction.open_run.filter(|_| link == ChartSync::Runs).or(open_request);
         let zoom = interaction.zoom.filter(|_| link != ChartSync::Time);
         let on_click = interaction.enlarge;
-        view! { <div><ChartFigure chart panel height cursor time_range range zoom on_pick on_click /> <p class="hint chart-note">{note}</p></div> }.into_any()
+        view! { <div><ChartFigure chart panel height cursor time_range range zoom requests on_pick on_click /> <p class="hint chart-note">{note}</p></div> }.into_any()
     };
     (move || shape.get().map(figure)).into_any()
 }

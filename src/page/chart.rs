@@ -20,6 +20,7 @@ use fwit_chart::legend_symbol;
 use fwit_chart::readout::LegendEntry;
 use fwit_chart::viewport::{ChartInput, Viewport};
 use fwit_view_model::document::ChartPanel;
+use fwit_view_model::page::request_filters::RequestFilters;
 use leptos::prelude::*;
 
 use self::input::PlotInput;
@@ -46,6 +47,9 @@ pub fn ChartFigure(
     time_range: Option<RwSignal<Option<[f64; 2]>>>,
     #[prop(optional_no_strip)] range: Option<SelectedRange>,
     #[prop(optional_no_strip)] zoom: Option<SelectedRange>,
+    /// Keeps the selected area.
+    #[prop(optional_no_strip)]
+    requests: Option<RwSignal<RequestFilters>>,
     /// Called with the index of the element that the user clicked or pressed Enter on.
     #[prop(optional_no_strip)]
     on_pick: Option<Callback<usize>>,
@@ -54,7 +58,8 @@ pub fn ChartFigure(
     on_click: Option<Callback<()>>,
 ) -> impl IntoView {
     let id = NEXT_ID.fetch_add(1, Ordering::Relaxed);
-    let shared = SharedChartState { cursor, time_range, range, zoom, hidden: use_context() };
+    let shared =
+        SharedChartState { cursor, time_range, range, zoom, requests, hidden: use_context() };
     let state = FigureState::new(chart, shared);
     let FigureState { signals, title, entries, .. } = state;
     let view = signals.view;

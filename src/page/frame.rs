@@ -271,7 +271,7 @@ fn render_tabs(
                 "Show intervals"
             </label>
         </nav>
-        <div class="tab-parts" class:hides-intervals=move || !shows_intervals.get() on:click=move |event| { select_clicked_operation(&event, filters); }>
+        <div class="tab-parts" class:hides-intervals=move || !shows_intervals.get() on:click=move |event| { select_clicked_operation(&event, filters); select_group(&event, filters); } on:keydown=move |event| { if event.key() == "Enter" { select_group(&event, filters); } }>
             <For each=built key=|tab| tab.label() children=part />
         </div>
     }
@@ -307,6 +307,22 @@ fn render_section(
         </details>
     }
     .into_any()
+}
+
+/// The row of a group of requests shows the dots of that group alone, or all again.
+fn select_group(event: &web_sys::Event, filters: ResultFilters) -> Option<()> {
+    let row = event_target::<web_sys::Element>(event).closest("tr").ok()??;
+    let name = row.query_selector(".selects-group").ok()??.get_attribute("data-group")?;
+    let is_in_summary = filters.tab.get_untracked() != ResultTab::Requests;
+    filters.requests.update(|requests| {
+        // The summary has the default colours.
+        if is_in_summary {
+            *requests = Default::default();
+        }
+        requests.toggle_group(name);
+    });
+    filters.tab.set(ResultTab::Requests);
+    Some(())
 }
 
 /// A click on an endpoint's row shows only that endpoint, and the next click shows all again.

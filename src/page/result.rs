@@ -135,7 +135,9 @@ fn RunResultBody(run: Arc<OpenedRun>) -> impl IntoView {
         let part = filters.selection_metrics.get();
         let viewer = viewer.get();
         let measure = Some(filters.measure.get());
+        let requests = filters.requests.get();
         let run_filters = RunFilters {
+            requests: Some(&requests),
             measure,
             selection: part.as_deref(),
             percentile: Some(filters.percentile.get()),
@@ -150,6 +152,7 @@ fn RunResultBody(run: Arc<OpenedRun>) -> impl IntoView {
         control: Some(Callback::new(control)),
         cursor: Some(filters.cursor),
         time_range: Some(filters.time_range),
+        requests: Some(filters.requests),
         ..DocumentInteraction::default()
     };
     let options = FilterOptions::for_run(&run.read_value().view);
@@ -246,6 +249,9 @@ fn render_control(
                 describe_slowest_in_second(&run.view, filters.cursor.get()?.max(0.0) as u32)
             };
             view! { <p class="hint pointed">{text}</p> }.into_any()
+        }
+        PageControl::RequestFilters => {
+            super::request_controls::render_request_controls(view, filters.requests)
         }
         PageControl::TraceViewer => {
             view! { <TraceViewerField viewer=trace_viewer_url /> }.into_any()

@@ -2,20 +2,18 @@
 
 use std::ops::Range;
 
-use crate::annotations::TimeAnnotations;
-use crate::axis::{self, ChartAxis, PlotMargins};
+use crate::axis::ChartAxis;
 use crate::color::{ColorName, Fill};
-use crate::event_track::EventTrack;
-use crate::figure::{Chart, ChartError, ChartTable, DrawnChart, check_length};
+use crate::figure::{ChartError, check_length};
 use crate::legend::{LegendEntry, LegendSymbol};
 use crate::number::AxisQuantity;
-use crate::readout::{CursorReadout, ReadoutValue};
-use crate::scale::{PlotFrame, ScaleKind, sanitize_domain};
+use crate::plot::{Canvas, Layer, Plot, Stops};
+use crate::scale::{PlotFrame, ScaleKind};
 use crate::scene::{
-    ChartSize, DashPattern, MeasureText, PixelPoint, Raster, Rect, Scene, SceneItem, Stroke,
-    TextAnchor, TextBaseline, TextSize, text_item,
+    ChartSize, DashPattern, MeasureText, PixelPoint, Raster, Rect, SceneItem, Stroke, TextAnchor,
+    TextBaseline, TextSize, text_item,
 };
-use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+use crate::viewport::{ChartCursor, CursorStep};
 
 /// The colour of lines: the only series colour that is not similar to one in the ramp.
 const LINE_COLOR: ColorName = ColorName::Series(1);
@@ -30,18 +28,14 @@ const MIN_WIDTH_FOR_COLOR_SCALE_PX: f64 = 260.0;
 /// In a narrower chart, the colour scale has only numbers.
 const MIN_WIDTH_FOR_SCALE_TITLE_PX: f64 = 420.0;
 
-/// A chart of counts by time and latency.
+/// Counts by time and latency, as a layer.
 #[derive(Clone, Debug)]
 pub struct Heatmap {
-    title: String,
-    x_axis: ChartAxis,
-    y_axis: ChartAxis,
+    quantity: AxisQuantity,
     grid: HeatmapGrid,
     counts: Vec<u32>,
     max_count: u32,
     occupied_bins: Option<[usize; 2]>,
-    annotations: TimeAnnotations,
-    lines: Vec<HeatmapLine>,
 }
 
 /// A line over the counts, such as a percentile.
@@ -54,14 +48,12 @@ pub struct HeatmapLine {
 }
 
 impl Heatmap {
-    /// A chart of `counts`, column by column, each starting with the lowest bin.
+    /// The `counts` are column by column, each starting with the lowest bin.
     ///
     /// # Errors
     /// The number of counts does not match the grid, or the grid is not above zero.
     pub fn new(
-        title: &str,
-        x: ChartAxis,
-        y: ChartAxis,
+        quantity: AxisQuantity,
         grid: HeatmapGrid,
         counts: Vec<u32>,
     ) -> Result<Self, ChartError> {
@@ -69,23 +61,7 @@ impl Heatmap {
         grid.validate()?;
         let max_count = counts.iter().copied().max().unwrap_or(0);
         let occupied_bins = occupied_bin_range(&counts, grid.bins);
-        Ok(Self {
-            title: title.to_owned(),
-            x_axis: x,
-            y_axis: ChartAxis { kind: ScaleKind::Log, ..y },
-            grid,
-            counts,
-            max_count,
-            occupied_bins,
-            annotations: TimeAnnotations::default(),
-            lines: Vec::new(),
-        })
-    }
-
-    /// Annotates time ranges.
-    pub fn with_annotations(mut self, annotations: TimeAnnotations) -> Self {
-        self.annotations = annotations;
-        self
+        Ok(Self { quantity, grid, counts, max_count, occupied_bins })
     }
 
     /// Derives the latency range only from the counts at time `x` and later, because earlier ones
@@ -97,10 +73,31 @@ impl Heatmap {
         self
     }
 
-    /// Draws a line over the counts.
-    pub fn with_line(mut self, line: HeatmapLine) -> Self {
-        self.lines.push(line);
-        self
+    /// A plot of the counts, with these lines over them.
+    pub fn into_plot(
+        self,
+        title: &str,
+        [x_axis, y_axis]: [ChartAxis; 2],
+        lines: Vec<HeatmapLine>,
+    ) -> Plot {
+        let (grid, quantity) = (self.grid, self.quantity);
+        let [low, high] = self.occupied_bins.unwrap_or([0, grid.bins.saturating_sub(1)]);
+        let rows = Vec::from_iter(
+            (0..grid.columns).map(|column| grid.column_start(column) + grid.step / 2.0),
+        );
+        let positions = if self.occupied_bins.is_some() { rows.clone() } else { Vec::new() };
+        let time_axis = x_axis.clone();
+        let label = Box::new(move |x| time_axis.format_value(grid.column_start(grid.column_at(x))));
+        let axes = [x_axis, ChartAxis { kind: ScaleKind::Log, ..y_axis }];
+        Plot::new(
+            title,
+            axes,
+            [grid.start, grid.column_start(grid.columns)],
+            Stops::Columns { positions, rows, label },
+        )
+        .with_y_domain([low, high + 1].map(|bin| grid.bin_lower_edge(bin)))
+        .with_layers([self])
+        .with_layers(lines.into_iter().map(|line| LineLayer { line, grid, quantity }))
     }
 
     fn column_counts(&self, column: usize) -> &[u32] {
@@ -108,43 +105,12 @@ impl Heatmap {
     }
 
     fn format_bin_range(&self, bin: usize) -> String {
-        let q = self.y_axis.quantity;
+        let q = self.quantity;
         format!(
             "{} to {}",
             q.format_value(self.grid.bin_lower_edge(bin)),
             q.format_value(self.grid.bin_lower_edge(bin + 1))
         )
-    }
-
-    fn draw_chart(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        let [low, high] = self.occupied_bins.unwrap_or([0, self.grid.bins.saturating_sub(1)]);
-        let x_domain = view.visible_domain(self.x_domain());
-        let y_domain = [self.grid.bin_lower_edge(low), self.grid.bin_lower_edge(high + 1)];
-        let track = EventTrack::new(&self.annotations);
-        let margins = PlotMargins {
-            min_left: track.name_width(measure),
-            track: track.height(),
-            ..PlotMargins::default()
-        };
-        let (frame, mut items) = axis::layout_xy_axes(
-            size,
-            &self.x_axis,
-            x_domain,
-            &self.y_axis,
-            y_domain,
-            margins,
-            measure,
-        );
-
-        self.draw_color_scale(size, measure, &mut items);
-        let within_plot = |items| SceneItem::Clip { rect: frame.plot, items };
-        if let Some(image) = self.visible_cells_image(&frame) {
-            items.push(within_plot(vec![image]));
-            items.push(within_plot(self.line_items(&frame)));
-        }
-        items.push(within_plot(self.annotations.draw_highlights(&frame, true)));
-        items.extend(track.draw(&frame, measure));
-        DrawnChart { scene: Scene { items, ..Scene::new(size) }, frame }
     }
 
     /// `None` if there are no counts, or no column is visible.
@@ -205,25 +171,6 @@ impl Heatmap {
         move |c| table.get(c as usize).copied().unwrap_or_else(|| level(c))
     }
 
-    /// The lines, interrupted at gaps of more than two columns.
-    fn line_items(&self, frame: &PlotFrame) -> Vec<SceneItem> {
-        let mut items = Vec::new();
-        for line in &self.lines {
-            let near = |a: &[f64; 2], b: &[f64; 2]| b[0] - a[0] <= 2.0 * self.grid.step;
-            for segment in line.points.chunk_by(near) {
-                let project =
-                    |[x, y]: &[f64; 2]| PixelPoint::new(frame.x.to_px(*x), frame.y.to_px(*y));
-                let points: Vec<PixelPoint> = segment.iter().map(project).collect();
-                // A light border keeps the line visible on dark cells.
-                let edge = Stroke::solid(ColorName::Surface, 4.0).with_alpha(0.7);
-                items.push(SceneItem::Path { points: points.clone(), stroke: edge });
-                let stroke = Stroke::solid(LINE_COLOR, 2.0).with_dash(line.dash);
-                items.push(SceneItem::Path { points, stroke });
-            }
-        }
-        items
-    }
-
     /// Draws the colour scale at the top right, above the plot.
     fn draw_color_scale(
         &self,
@@ -253,26 +200,6 @@ impl Heatmap {
         let min_label = if size.width < MIN_WIDTH_FOR_SCALE_TITLE_PX { "1" } else { "requests: 1" };
         items.push(label_ending_at(left - COLOR_SCALE_GAP_PX, min_label.to_owned()));
     }
-
-    /// A vertical line at the cursor. If the cursor is on a cell, also the cell's shading and a
-    /// horizontal line through its middle.
-    fn cursor_items(&self, cursor: ChartCursor, frame: &PlotFrame) -> Vec<SceneItem> {
-        let Some(GridCell { column, bin }) = self.grid.cell_at(cursor) else { return Vec::new() };
-        let mut items = Vec::from_iter(axis::cursor_line(frame, cursor.x));
-        let Some(bin) = bin else { return items };
-
-        let shading = SceneItem::Rects {
-            rects: vec![self.cells_rect(column..column + 1, bin..bin + 1, frame)],
-            fill: Fill::translucent(ColorName::Muted, 0.5),
-        };
-        let middle = frame.y.to_px(self.grid.bin_lower_edge(bin) * self.grid.ratio.sqrt());
-        let line = SceneItem::Segments {
-            ends: vec![[frame.plot.x, frame.plot.right()].map(|x| PixelPoint::new(x, middle))],
-            stroke: Stroke::hairline(ColorName::Muted),
-        };
-        items.push(SceneItem::Clip { rect: frame.plot, items: vec![shading, line] });
-        items
-    }
 }
 
 fn total_count(counts: &[u32]) -> u64 {
@@ -292,157 +219,125 @@ fn occupied_bin_range(counts: &[u32], bins: usize) -> Option<[usize; 2]> {
     occupied_bins
 }
 
-impl CursorNavigation for Heatmap {
-    fn x_domain(&self) -> [f64; 2] {
-        let grid = &self.grid;
-        sanitize_domain(self.x_axis.kind, [grid.start, grid.column_start(grid.columns)])
+impl Layer for Heatmap {
+    fn draw(&self, canvas: &mut Canvas) {
+        self.draw_color_scale(canvas.size, canvas.measure, &mut canvas.margins);
+        canvas.background.extend(self.visible_cells_image(canvas.frame));
     }
 
-    fn step_cursor(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        step: CursorStep,
-    ) -> Option<ChartCursor> {
-        let grid = &self.grid;
-        let [low, high] = self.occupied_bins?;
-        let [from, to] = frame.x.domain();
-        let first = self.grid.cell_at(ChartCursor { x: from, y: None })?.column;
-        // The end of the domain belongs to the next column.
-        let last = self.grid.cell_at(ChartCursor { x: to - grid.step * 1e-6, y: None })?.column;
-        let current = view.cursor.and_then(|c| self.grid.cell_at(c));
-        let GridCell { column, bin } = current.unwrap_or(GridCell { column: first, bin: None });
-        let fullest =
-            |c: usize| (low..=high).max_by_key(|b| self.column_counts(c)[*b]).unwrap_or(low);
-        let column = match step {
-            CursorStep::First => first,
-            CursorStep::Last => last,
-            CursorStep::Previous if current.is_some() => column.saturating_sub(1),
-            CursorStep::Next if current.is_some() => (column + 1).min(grid.columns - 1),
-            _ => column,
+    fn values_at(&self, cursor: ChartCursor) -> Vec<(String, String)> {
+        let Some(GridCell { column, bin }) = self.grid.cell_at(cursor) else { return Vec::new() };
+        let (counts, format) = (self.column_counts(column), |count: u64| {
+            AxisQuantity::Count.format_value(count as f64)
+        });
+        let of_cell = bin.map(|bin| {
+            (format!("requests of {}", self.format_bin_range(bin)), format(counts[bin].into()))
+        });
+        of_cell.into_iter().chain([("all requests".into(), format(total_count(counts)))]).collect()
+    }
+
+    fn cells_at(&self, x: f64) -> Vec<(String, String)> {
+        let counts = self.column_counts(self.grid.column_at(x));
+        let occupied = occupied_bin_range(counts, counts.len());
+        let fullest = occupied.and_then(|_| (0..counts.len()).max_by_key(|bin| counts[*bin]));
+        let edge = |bin: usize| self.quantity.format_value(self.grid.bin_lower_edge(bin));
+        let cells = [
+            ("requests", Some(AxisQuantity::Count.format_value(total_count(counts) as f64))),
+            ("least", occupied.map(|[low, _]| edge(low))),
+            ("most common", fullest.map(|bin| self.format_bin_range(bin))),
+            ("greatest", occupied.map(|[_, high]| edge(high + 1))),
+        ];
+        cells.map(|(header, text)| (header.into(), text.unwrap_or("–".into()))).into()
+    }
+
+    /// The shading of the cursor's cell, and a line through its middle.
+    fn draw_cursor(&self, cursor: ChartCursor, frame: &PlotFrame) -> Vec<SceneItem> {
+        let Some(GridCell { column, bin: Some(bin) }) = self.grid.cell_at(cursor) else {
+            return Vec::new();
         };
-        let bin = match (step, bin) {
-            (CursorStep::Up, Some(b)) => (b + 1).min(high),
-            (CursorStep::Down, Some(b)) => b.saturating_sub(1).max(low),
-            (_, Some(b)) => b,
-            (_, None) => fullest(column),
+        let shading = SceneItem::Rects {
+            rects: vec![self.cells_rect(column..column + 1, bin..bin + 1, frame)],
+            fill: Fill::translucent(ColorName::Muted, 0.5),
         };
-        let y = grid.lowest * grid.ratio.powf(bin as f64 + 0.5);
-        Some(ChartCursor { x: grid.column_start(column) + grid.step / 2.0, y: Some(y) })
+        let middle = frame.y.to_px(self.grid.bin_middle(bin));
+        let line = SceneItem::Segments {
+            ends: vec![[frame.plot.x, frame.plot.right()].map(|x| PixelPoint::new(x, middle))],
+            stroke: Stroke::hairline(ColorName::Muted),
+        };
+        vec![SceneItem::Clip { rect: frame.plot, items: vec![shading, line] }]
+    }
+
+    fn step_y(&self, cursor: ChartCursor, step: CursorStep) -> Option<f64> {
+        let ([low, high], GridCell { column, bin }) =
+            self.occupied_bins.zip(self.grid.cell_at(cursor))?;
+        Some(self.grid.bin_middle(match (step, bin) {
+            (CursorStep::Up, Some(bin)) => (bin + 1).min(high),
+            (CursorStep::Down, Some(bin)) => bin.saturating_sub(1).max(low),
+            (_, Some(bin)) => bin,
+            (_, None) => (low..=high).max_by_key(|bin| self.column_counts(column)[*bin])?,
+        }))
+    }
+
+    fn describe(&self) -> String {
+        // The plot may leave out early outliers, but this text is about all requests.
+        let Some([low, high]) = occupied_bin_range(&self.counts, self.grid.bins) else {
+            return "It has no requests.".into();
+        };
+        let in_bin = |bin: &usize| {
+            self.counts
+                .iter()
+                .skip(*bin)
+                .step_by(self.grid.bins)
+                .map(|it| u64::from(*it))
+                .sum::<u64>()
+        };
+        let [least, greatest] =
+            [low, high + 1].map(|bin| self.quantity.format_value(self.grid.bin_lower_edge(bin)));
+        format!(
+            "{} requests between {least} and {greatest}, most of them at {}.",
+            AxisQuantity::Count.format_value(total_count(&self.counts) as f64),
+            self.format_bin_range((low..=high).max_by_key(in_bin).unwrap_or(low)),
+        )
     }
 }
 
-impl Chart for Heatmap {
-    fn title(&self) -> &str {
-        &self.title
+struct LineLayer {
+    line: HeatmapLine,
+    grid: HeatmapGrid,
+    quantity: AxisQuantity,
+}
+
+impl Layer for LineLayer {
+    fn legend_entry(&self) -> Option<LegendEntry> {
+        Some(LegendEntry {
+            symbol: LegendSymbol::Line(self.line.dash),
+            ..LegendEntry::patch(self.line.label.clone(), LINE_COLOR)
+        })
     }
 
-    fn summary_text(&self) -> String {
-        let [a, b] = self.x_domain().map(|v| self.x_axis.format_value(v));
-        // The plot may leave out early outliers, but this text is about all requests.
-        let Some([low, high]) = occupied_bin_range(&self.counts, self.grid.bins) else {
-            return format!("{}: no requests.", self.title);
-        };
-        let total = total_count(&self.counts);
-        let per_bin = |bin: usize| {
-            self.counts.iter().skip(bin).step_by(self.grid.bins).map(|c| u64::from(*c)).sum::<u64>()
-        };
-        let mode = (low..=high).max_by_key(|b| per_bin(*b)).unwrap_or(low);
-        let q = self.y_axis.quantity;
-        format!(
-            "{}, from {a} to {b}: {} requests between {} and {}, most of them at {}.{}",
-            self.title,
-            AxisQuantity::Count.format_value(total as f64),
-            q.format_value(self.grid.bin_lower_edge(low)),
-            q.format_value(self.grid.bin_lower_edge(high + 1)),
-            self.format_bin_range(mode),
-            self.annotations.describe(&self.x_axis),
-        )
-    }
-
-    fn extra_height(&self) -> f64 {
-        EventTrack::new(&self.annotations).height()
-    }
-
-    fn legend(&self) -> Vec<LegendEntry> {
-        let entry = |line: &HeatmapLine| LegendEntry {
-            label: line.label.clone(),
-            color: LINE_COLOR,
-            symbol: LegendSymbol::Line(line.dash),
-            series: None,
-        };
-        self.lines.iter().map(entry).collect()
-    }
-
-    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        self.draw_chart(view, size, measure)
-    }
-
-    fn draw_overlay(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        size: ChartSize,
-        _: MeasureText<'_>,
-    ) -> Scene {
-        let mut scene = Scene::new(size);
-        axis::draw_selection(view, frame, &mut scene.items);
-        if let Some(cursor) = view.cursor {
-            scene.items.extend(self.cursor_items(cursor, frame));
-        }
-        scene
-    }
-
-    fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
-        let Some(GridCell { column, bin }) = view.cursor.and_then(|c| self.grid.cell_at(c)) else {
-            return CursorReadout::default();
-        };
-        let count = |v: u64| AxisQuantity::Count.format_value(v as f64);
-        let total = total_count(self.column_counts(column));
-        let mut values = Vec::new();
-        if let Some(b) = bin {
-            let value = count(u64::from(self.column_counts(column)[b]));
-            values.push(ReadoutValue {
-                series: None,
-                label: format!("requests of {}", self.format_bin_range(b)),
-                value,
+    /// It is interrupted at gaps of more than two columns.
+    fn draw(&self, canvas: &mut Canvas) {
+        for segment in self.line.points.chunk_by(|a, b| b[0] - a[0] <= 2.0 * self.grid.step) {
+            let points =
+                Vec::from_iter(segment.iter().map(|[x, y]| canvas.frame.to_pixel_point(*x, *y)));
+            // A light border keeps the line visible on dark cells.
+            let edge = Stroke::solid(ColorName::Surface, 4.0).with_alpha(0.7);
+            canvas.background.push(SceneItem::Path { points: points.clone(), stroke: edge });
+            canvas.background.push(SceneItem::Path {
+                points,
+                stroke: Stroke::solid(LINE_COLOR, 2.0).with_dash(self.line.dash),
             });
         }
-        values.push(ReadoutValue {
-            series: None,
-            label: "all requests".to_owned(),
-            value: count(total),
-        });
-        let time_range = self.grid.column_start(column)..self.grid.column_start(column + 1);
-        for line in &self.lines {
-            if let Some([_, y]) = line.points.iter().find(|[x, _]| time_range.contains(x)) {
-                let value = self.y_axis.quantity.format_value(*y);
-                values.push(ReadoutValue { series: None, label: line.label.clone(), value });
-            }
-        }
-        CursorReadout {
-            position_label: self.x_axis.format_value(self.grid.column_start(column)),
-            values,
-        }
     }
 
-    fn data_table(&self) -> ChartTable<'_> {
-        let headers = [self.x_axis.column_header(), "requests", "least", "most common", "greatest"];
-        let q = self.y_axis.quantity;
-        ChartTable::new(headers.map(str::to_owned).to_vec(), self.grid.columns, move |i| {
-            let column = self.column_counts(i);
-            let total = total_count(column);
-            let occupied = occupied_bin_range(column, column.len());
-            let mode = (0..column.len()).max_by_key(|b| column[*b]).filter(|_| total > 0);
-            let text = |v: Option<f64>| v.map_or("–".to_owned(), |v| q.format_value(v));
-            vec![
-                self.x_axis.format_value(self.grid.column_start(i)),
-                AxisQuantity::Count.format_value(total as f64),
-                text(occupied.map(|[low, _]| self.grid.bin_lower_edge(low))),
-                mode.map_or("–".to_owned(), |b| self.format_bin_range(b)),
-                text(occupied.map(|[_, high]| self.grid.bin_lower_edge(high + 1))),
-            ]
-        })
+    fn values_at(&self, cursor: ChartCursor) -> Vec<(String, String)> {
+        let column = self.grid.column_at(cursor.x);
+        let times = self.grid.column_start(column)..self.grid.column_start(column + 1);
+        let point = self.line.points.iter().find(|[x, _]| times.contains(x));
+        vec![(
+            self.line.label.clone(),
+            point.map_or("–".into(), |[_, y]| self.quantity.format_value(*y)),
+        )]
     }
 }
 
@@ -514,6 +409,14 @@ impl HeatmapGrid {
         Some(GridCell { column, bin })
     }
 
+    fn column_at(&self, x: f64) -> usize {
+        self.cell_at(ChartCursor { x, y: None }).map_or(0, |cell| cell.column)
+    }
+
+    fn bin_middle(&self, bin: usize) -> f64 {
+        self.bin_lower_edge(bin) * self.ratio.sqrt()
+    }
+
     fn bin_lower_edge(&self, bin: usize) -> f64 {
         self.lowest * self.ratio.powf(bin as f64)
     }
@@ -526,7 +429,14 @@ impl HeatmapGrid {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::figure::Chart;
     use crate::scene::estimate_text_width;
+    use crate::viewport::{CursorNavigation, Viewport};
+
+    fn plot_of(heatmap: Heatmap) -> Plot {
+        let axes = [ChartAxis::time(0.0), ChartAxis::log("latency", AxisQuantity::Micros)];
+        heatmap.into_plot("Latency", axes, Vec::new())
+    }
 
     fn heatmap_from_fn(columns: usize, bins: usize, f: impl Fn(usize, usize) -> u32) -> Heatmap {
         let grid = HeatmapGrid { start: 0.0, step: 1.0, columns, lowest: 100.0, ratio: 1.2, bins };
@@ -534,9 +444,7 @@ mod tests {
             .flat_map(|c| (0..bins).map(move |b| (c, b)))
             .map(|(c, b)| f(c, b))
             .collect();
-        let x = ChartAxis::linear("time", AxisQuantity::Elapsed);
-        let y = ChartAxis::log("latency", AxisQuantity::Micros);
-        Heatmap::new("Latency", x, y, grid, counts).unwrap()
+        Heatmap::new(AxisQuantity::Micros, grid, counts).unwrap()
     }
 
     #[test]
@@ -564,7 +472,7 @@ mod tests {
 
     #[test]
     fn cursor_reads_its_cell_and_arrow_keys_move_by_cell() {
-        let m = heatmap_from_fn(10, 5, |c, b| (c * 10 + b) as u32);
+        let m = plot_of(heatmap_from_fn(10, 5, |c, b| (c * 10 + b) as u32));
         let mut view = Viewport {
             cursor: Some(ChartCursor { x: 3.5, y: Some(125.0) }),
             ..Viewport::default()
@@ -583,13 +491,15 @@ mod tests {
 
     #[test]
     fn rejects_invalid_grid_and_draws_empty_grid() {
-        let x = ChartAxis::linear("", AxisQuantity::Elapsed);
-        let y = ChartAxis::log("", AxisQuantity::Micros);
         let grid =
             HeatmapGrid { start: 0.0, step: 1.0, columns: 2, lowest: 0.0, ratio: 1.2, bins: 2 };
-        assert!(Heatmap::new("", x.clone(), y.clone(), grid, vec![0; 4]).is_err());
-        assert!(Heatmap::new("", x, y, HeatmapGrid { lowest: 1.0, ..grid }, vec![0; 3]).is_err());
+        assert!(Heatmap::new(AxisQuantity::Micros, grid, vec![0; 4]).is_err());
+        assert!(
+            Heatmap::new(AxisQuantity::Micros, HeatmapGrid { lowest: 1.0, ..grid }, vec![0; 3])
+                .is_err()
+        );
         for m in [heatmap_from_fn(0, 0, |_, _| 0), heatmap_from_fn(5, 5, |_, _| 0)] {
+            let (columns, m) = (m.grid.columns, plot_of(m));
             let view = Viewport {
                 cursor: Some(ChartCursor { x: 1.0, y: Some(1.0) }),
                 ..Viewport::default()
@@ -598,7 +508,7 @@ mod tests {
             m.draw_overlay(&view, &f.frame, ChartSize::new(300.0, 200.0), &estimate_text_width);
             assert!(m.step_cursor(&view, &f.frame, CursorStep::Next).is_none());
             assert!(m.summary_text().contains("no requests"));
-            assert_eq!(m.data_table().rows(0, 99).count(), m.grid.columns);
+            assert_eq!(m.data_table().rows(0, 99).count(), columns);
         }
     }
 
@@ -606,6 +516,6 @@ mod tests {
     fn the_summary_includes_outliers_that_the_plot_leaves_out() {
         let heatmap = || heatmap_from_fn(2, 9, |column, bin| u32::from(column == 0 || bin == 1));
         let cropped = heatmap().with_y_range_from_counts_after(1.0);
-        assert_eq!(cropped.summary_text(), heatmap().summary_text());
+        assert_eq!(cropped.describe(), heatmap().describe());
     }
 }

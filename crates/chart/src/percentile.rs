@@ -2,101 +2,53 @@
 
 use std::ops::Range;
 
-use crate::axis::{self, ChartAxis, PlotMargins};
+use crate::axis::ChartAxis;
 use crate::color::{ColorName, Fill};
-use crate::cursor::step_cursor_through;
 use crate::decimate;
-use crate::figure::{Chart, ChartError, ChartTable, DrawnChart, check_ascending, check_length};
+use crate::figure::{ChartError, check_ascending, check_length};
 use crate::legend::{LegendEntry, LegendSymbol};
 use crate::line_decorations::spaced_marker_positions;
 use crate::number::AxisQuantity;
-use crate::readout::{CursorReadout, ReadoutValue};
-use crate::scale::{PlotFrame, ScaleKind, sanitize_domain};
-use crate::scene::{
-    ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem, Stroke,
-};
-use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+use crate::plot::{Canvas, Layer, Plot, Stops};
+use crate::scale::{PlotFrame, ScaleKind};
+use crate::scene::{DashPattern, MarkerShape, PixelPoint, SceneItem, Stroke};
+use crate::viewport::ChartCursor;
 use crate::y_domain::ValueExtent;
-
-/// A chart of latency over percentile rank.
-#[derive(Clone, Debug)]
-pub struct PercentileChart {
-    title: String,
-    x_axis: ChartAxis,
-    y_axis: ChartAxis,
-    curves: Vec<PercentileCurve>,
-    /// All ranks of all curves, through which the cursor moves.
-    ranks: Vec<f64>,
-}
 
 /// The ranks that the data table lists.
 const TABLE_RANKS: [f64; 8] = [0.0, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999, 0.9999];
 
-impl PercentileChart {
-    /// A chart of these curves. `y_axis` may be linear or logarithmic.
-    ///
-    /// # Errors
-    /// The ranks are not ascending or not in 0..1, or a list does not have one value for each rank.
-    pub fn new(
-        title: &str,
-        y_axis: ChartAxis,
-        curves: Vec<PercentileCurve>,
-    ) -> Result<Self, ChartError> {
-        for curve in &curves {
-            curve.validate()?;
-        }
-        let mut ranks: Vec<f64> = curves.iter().flat_map(|c| c.ranks.iter().copied()).collect();
-        ranks.sort_by(f64::total_cmp);
-        ranks.dedup();
-        let x_axis = ChartAxis {
-            kind: ScaleKind::Percentile,
-            ..ChartAxis::linear("percentile", AxisQuantity::Rank)
-        };
-        Ok(Self { title: title.to_owned(), x_axis, y_axis, curves, ranks })
-    }
-
-    fn style_index(&self, index: usize) -> usize {
-        let curve = &self.curves[index];
-        curve.style_index.unwrap_or(curve.color.series_index_or(index))
-    }
-
-    fn visible_curves<'a>(
-        &'a self,
-        view: &'a Viewport,
-    ) -> impl Iterator<Item = (usize, &'a PercentileCurve)> {
-        self.curves.iter().enumerate().filter(|(i, _)| view.is_series_visible(*i))
-    }
-
-    fn y_domain(&self, view: &Viewport, x_domain: [f64; 2], height: f64) -> [f64; 2] {
-        let mut extent = ValueExtent::new(&self.y_axis, None);
-        for (_, curve) in self.visible_curves(view) {
-            for y in std::iter::once(&curve.values).chain(curve.band.iter().flatten()) {
-                extent.include_line(&curve.ranks, y, x_domain);
-            }
-        }
-        extent.to_domain(true, height)
-    }
-
-    fn draw_curve(&self, index: usize, frame: &PlotFrame, items: &mut Vec<SceneItem>) {
-        let curve = &self.curves[index];
-        let style = self.style_index(index);
-        let SplitLine { reliable, uncertain } = curve.split_at_reliable_rank(frame);
-
-        let dotted =
-            Stroke::solid(curve.color, 1.25).with_dash(DashPattern::Dotted).with_alpha(0.6);
-        items.push(SceneItem::Path { points: uncertain, stroke: dotted });
-        if curve.style_index.is_some() {
-            items.push(SceneItem::Markers {
-                points: spaced_marker_positions(&reliable, frame, index),
-                shape: MarkerShape::for_series(style),
-                radius: 3.5,
-                fill: Fill::solid(curve.color),
-                hollow: false,
-            });
-        }
-        let stroke = Stroke::solid(curve.color, 2.0).with_dash(DashPattern::for_series(style));
-        items.push(SceneItem::Path { points: reliable, stroke });
-    }
+/// A plot of these curves. `y_axis` may be linear or logarithmic.
+///
+/// # Errors
+/// The ranks are not ascending or not in 0..1, or a list does not have one value for each rank.
+pub fn percentile_plot(
+    title: &str,
+    y_axis: ChartAxis,
+    curves: Vec<PercentileCurve>,
+) -> Result<Plot, ChartError> {
+    curves.iter().try_for_each(PercentileCurve::validate)?;
+    let mut positions = Vec::from_iter(curves.iter().flat_map(|curve| curve.ranks.iter().copied()));
+    positions.sort_by(f64::total_cmp);
+    positions.dedup();
+    let first = if positions.first().is_some_and(|rank| *rank >= 0.5) { 0.5 } else { 0.0 };
+    let last = positions.last().copied().unwrap_or(0.99);
+    let rows = TABLE_RANKS.into_iter().filter(|rank| *rank <= last + 1e-9).collect();
+    let has_uncertain =
+        curves.iter().any(|it| it.ranks.last().is_some_and(|rank| it.is_uncertain(*rank)));
+    let key = has_uncertain.then(|| LegendEntry {
+        symbol: LegendSymbol::Line(DashPattern::Dotted),
+        ..LegendEntry::patch("≈ too few samples".into(), ColorName::Muted)
+    });
+    let quantity = y_axis.quantity;
+    let x_axis = ChartAxis {
+        kind: ScaleKind::Percentile,
+        ..ChartAxis::linear("percentile", AxisQuantity::Rank)
+    };
+    let stops = Stops::Columns { positions, rows, label: Box::new(format_cursor_rank) };
+    let layers =
+        curves.into_iter().enumerate().map(|(index, curve)| CurveLayer { curve, index, quantity });
+    Ok(Plot::new(title, [x_axis, y_axis], [first, last], stops).with_layers(layers).with_key(key))
 }
 
 /// The number of digits depends on the position on the axis: one more for each nine. A rank is
@@ -109,165 +61,98 @@ fn format_cursor_rank(rank: f64) -> String {
     AxisQuantity::Rank.format_value(rounded.min(rank.max(0.999_999)))
 }
 
-impl CursorNavigation for PercentileChart {
-    fn x_domain(&self) -> [f64; 2] {
-        let first = if self.ranks.first().is_some_and(|rank| *rank >= 0.5) { 0.5 } else { 0.0 };
-        let last = self.ranks.last().copied().unwrap_or(0.99);
-        sanitize_domain(ScaleKind::Percentile, [first, last])
-    }
+struct CurveLayer {
+    curve: PercentileCurve,
+    index: usize,
+    quantity: AxisQuantity,
+}
 
-    fn step_cursor(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        step: CursorStep,
-    ) -> Option<ChartCursor> {
-        step_cursor_through(&self.ranks, view, frame, step)
+impl CurveLayer {
+    fn style(&self) -> (DashPattern, MarkerShape) {
+        let index = self.curve.style_index.unwrap_or(self.curve.color.series_index_or(self.index));
+        (DashPattern::for_series(index), MarkerShape::for_series(index))
     }
 }
 
-impl Chart for PercentileChart {
-    fn title(&self) -> &str {
-        &self.title
+impl Layer for CurveLayer {
+    fn legend_entry(&self) -> Option<LegendEntry> {
+        let (dash, marker) = self.style();
+        let symbol = self
+            .curve
+            .style_index
+            .map_or(LegendSymbol::Line(dash), |_| LegendSymbol::LineWithMarker(dash, marker));
+        Some(LegendEntry {
+            label: self.curve.label.clone(),
+            color: self.curve.color,
+            symbol,
+            series: Some(self.index),
+        })
     }
 
-    fn summary_text(&self) -> String {
-        let mut out = format!("{}.", self.title);
-        for c in &self.curves {
-            let quoted: Vec<String> = [0.5, 0.99, 0.999]
-                .into_iter()
-                .filter_map(|p| c.index_at_rank(p).map(|i| (p, c.values[i])))
-                .map(|(p, v)| {
-                    let uncertainty_note = if c.is_uncertain(p) { " (few samples)" } else { "" };
-                    format!(
-                        "{} at {}{uncertainty_note}",
-                        self.y_axis.quantity.format_value(v),
-                        AxisQuantity::Rank.format_value(p)
-                    )
-                })
-                .collect();
-            let values = if quoted.is_empty() { "no values".to_owned() } else { quoted.join(", ") };
-            out += &format!(" {}: {values}.", c.label);
+    fn include_in(&self, extent: &mut ValueExtent, x_domain: [f64; 2]) {
+        for y in std::iter::once(&self.curve.values).chain(self.curve.band.iter().flatten()) {
+            extent.include_line(&self.curve.ranks, y, x_domain);
         }
-        out
     }
 
-    fn legend(&self) -> Vec<LegendEntry> {
-        let entry = |(i, c): (usize, &PercentileCurve)| LegendEntry {
-            label: c.label.clone(),
-            color: c.color,
-            symbol: match c.style_index {
-                Some(n) => LegendSymbol::LineWithMarker(
-                    DashPattern::for_series(n),
-                    MarkerShape::for_series(n),
-                ),
-                None => LegendSymbol::Line(DashPattern::for_series(self.style_index(i))),
-            },
-            series: Some(i),
-        };
-        let mut out: Vec<LegendEntry> = self.curves.iter().enumerate().map(entry).collect();
-        if self.curves.iter().any(|c| c.ranks.last().is_some_and(|p| c.is_uncertain(*p))) {
-            let label = "≈ too few samples".to_owned();
-            out.push(LegendEntry {
-                label,
-                color: ColorName::Muted,
-                symbol: LegendSymbol::Line(DashPattern::Dotted),
-                series: None,
+    fn draw(&self, canvas: &mut Canvas) {
+        let (curve, (dash, shape)) = (&self.curve, self.style());
+        canvas.background.extend(curve.band_item(canvas.frame));
+        let SplitLine { reliable, uncertain } = curve.split_at_reliable_rank(canvas.frame);
+        let dotted =
+            Stroke::solid(curve.color, 1.25).with_dash(DashPattern::Dotted).with_alpha(0.6);
+        canvas.marks.push(SceneItem::Path { points: uncertain, stroke: dotted });
+        if curve.style_index.is_some() {
+            let points = spaced_marker_positions(&reliable, canvas.frame, self.index);
+            canvas.marks.push(SceneItem::Markers {
+                points,
+                shape,
+                radius: 3.5,
+                fill: Fill::solid(curve.color),
+                hollow: false,
             });
         }
-        out
-    }
-
-    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        let x_domain = view.visible_domain(self.x_domain());
-        let margins = PlotMargins::default();
-        let height = axis::plot_height(size, &self.x_axis, &self.y_axis, margins);
-        let y_domain = self.y_domain(view, x_domain, height);
-        let (frame, axis_items) = axis::layout_xy_axes(
-            size,
-            &self.x_axis,
-            x_domain,
-            &self.y_axis,
-            y_domain,
-            margins,
-            measure,
-        );
-
-        let mut data = Vec::from_iter(
-            self.visible_curves(view).filter_map(|(_, curve)| curve.band_item(&frame)),
-        );
-        for (index, _) in self.visible_curves(view) {
-            self.draw_curve(index, &frame, &mut data);
-        }
-
-        let mut scene = Scene::new(size);
-        scene.items = axis_items;
-        scene.items.push(SceneItem::Clip { rect: axis::data_clip_rect(&frame, view), items: data });
-        DrawnChart { scene, frame }
-    }
-
-    fn draw_overlay(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        size: ChartSize,
-        measure: MeasureText<'_>,
-    ) -> Scene {
-        let mut scene = Scene::new(size);
-        axis::draw_selection(view, frame, &mut scene.items);
-        let at = self.readout(view, frame).position_label;
-        axis::draw_crosshair(view, frame, &at, size, measure, &mut scene.items);
-        let Some(cursor) = view.cursor else { return scene };
-        for (n, c) in self.visible_curves(view) {
-            let Some(i) = c.index_at_rank(cursor.x) else { continue };
-            let p = frame.to_pixel_point(cursor.x, c.values[i]);
-            if p.is_drawable() && frame.plot.contains(p) {
-                let color = if c.is_uncertain(c.ranks[i]) { ColorName::Muted } else { c.color };
-                let points = vec![p];
-                let fill = Fill::solid(color);
-                let shape = MarkerShape::for_series(self.style_index(n));
-                scene.items.push(SceneItem::Markers {
-                    points,
-                    shape,
-                    radius: 4.5,
-                    fill,
-                    hollow: false,
-                });
-            }
-        }
-        scene
-    }
-
-    fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
-        let Some(ChartCursor { x: rank, .. }) = view.cursor else {
-            return CursorReadout::default();
-        };
-        let values = self.visible_curves(view).map(|(index, curve)| ReadoutValue {
-            series: Some(index),
-            label: curve.label.clone(),
-            value: curve.format_at_rank(rank, self.y_axis.quantity),
+        canvas.marks.push(SceneItem::Path {
+            points: reliable,
+            stroke: Stroke::solid(curve.color, 2.0).with_dash(dash),
         });
-        CursorReadout { position_label: format_cursor_rank(rank), values: values.collect() }
     }
 
-    fn data_table(&self) -> ChartTable<'_> {
-        let mut headers = vec!["percentile".to_owned()];
-        headers.extend(
-            self.curves.iter().map(|c| format!("{} ({})", self.y_axis.column_header(), c.label)),
-        );
-        let [_, last] = self.x_domain();
-        let rows: Vec<f64> = TABLE_RANKS.into_iter().filter(|p| *p <= last + 1e-9).collect();
-        ChartTable::new(headers, rows.len(), move |i| {
-            let mut row = vec![AxisQuantity::Rank.format_value(rows[i])];
-            row.extend(self.curves.iter().map(|c| match c.index_at_rank(rows[i]) {
-                Some(at) if c.is_uncertain(rows[i]) => {
-                    format!("{} (few samples)", self.y_axis.quantity.format_value(c.values[at]))
-                }
-                Some(at) => self.y_axis.quantity.format_value(c.values[at]),
-                None => "–".to_owned(),
-            }));
-            row
-        })
+    fn values_at(&self, cursor: ChartCursor) -> Vec<(String, String)> {
+        vec![(self.curve.label.clone(), self.curve.format_at_rank(cursor.x, self.quantity))]
+    }
+
+    fn draw_cursor(&self, cursor: ChartCursor, frame: &PlotFrame) -> Vec<SceneItem> {
+        let curve = &self.curve;
+        let marker = |index: usize| {
+            let point = Some(frame.to_pixel_point(cursor.x, curve.values[index]))
+                .filter(|it| frame.plot.contains(*it))?;
+            let fill = Fill::solid(if curve.is_uncertain(curve.ranks[index]) {
+                ColorName::Muted
+            } else {
+                curve.color
+            });
+            Some(SceneItem::Markers {
+                points: vec![point],
+                shape: self.style().1,
+                radius: 4.5,
+                fill,
+                hollow: false,
+            })
+        };
+        Vec::from_iter(curve.index_at_rank(cursor.x).and_then(marker))
+    }
+
+    fn describe(&self) -> String {
+        let quote = |rank: f64| {
+            let value =
+                self.quantity.format_value(self.curve.values[self.curve.index_at_rank(rank)?]);
+            let note = if self.curve.is_uncertain(rank) { " (few samples)" } else { "" };
+            Some(format!("{value} at {}{note}", AxisQuantity::Rank.format_value(rank)))
+        };
+        let quoted =
+            [0.5, 0.99, 0.999].into_iter().filter_map(quote).reduce(|all, next| all + ", " + &next);
+        format!("{}: {}.", self.curve.label, quoted.as_deref().unwrap_or("no values"))
     }
 }
 
@@ -375,7 +260,9 @@ pub fn max_reliable_rank(sample_count: u64, min_samples_above: u64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scene::estimate_text_width;
+    use crate::figure::Chart;
+    use crate::scene::{ChartSize, estimate_text_width};
+    use crate::viewport::{CursorNavigation, CursorStep, Viewport};
 
     fn sample_curve(label: &str, n: u64) -> PercentileCurve {
         let ranks: Vec<f64> = (0..40).map(|i| 1.0 - 10f64.powf(-f64::from(i) / 10.0)).collect();
@@ -391,8 +278,8 @@ mod tests {
         }
     }
 
-    fn chart_with_sample_count(n: u64) -> PercentileChart {
-        PercentileChart::new(
+    fn chart_with_sample_count(n: u64) -> Plot {
+        percentile_plot(
             "Latency of get",
             ChartAxis::log("latency", AxisQuantity::Micros),
             vec![sample_curve("A", n)],
@@ -405,7 +292,7 @@ mod tests {
         let c = chart_with_sample_count(1000);
         let f = c.draw(&Viewport::default(), ChartSize::new(500.0, 300.0), &estimate_text_width);
         let SplitLine { reliable: solid, uncertain: grey } =
-            c.curves[0].split_at_reliable_rank(&f.frame);
+            sample_curve("A", 1000).split_at_reliable_rank(&f.frame);
         let limit = f.frame.x.to_px(0.99);
         assert!(solid.iter().all(|p| p.x <= limit + 1e-6) && solid.len() > 10);
         assert!(
@@ -431,22 +318,18 @@ mod tests {
         let mut c = sample_curve("A", 10);
         c.ranks[3] = 0.0;
         assert!(matches!(
-            PercentileChart::new("", y(), vec![c]),
+            percentile_plot("", y(), vec![c]),
             Err(ChartError::Unsorted { index: 3, .. })
         ));
         let mut c = sample_curve("A", 10);
         c.ranks[39] = 1.0;
-        assert!(matches!(
-            PercentileChart::new("", y(), vec![c]),
-            Err(ChartError::InvalidValue { .. })
-        ));
+        assert!(matches!(percentile_plot("", y(), vec![c]), Err(ChartError::InvalidValue { .. })));
     }
 
     #[test]
     fn no_curves_is_an_empty_chart() {
-        let c =
-            PercentileChart::new("", ChartAxis::log("latency", AxisQuantity::Micros), Vec::new())
-                .unwrap();
+        let c = percentile_plot("", ChartAxis::log("latency", AxisQuantity::Micros), Vec::new())
+            .unwrap();
         let f = c.draw(&Viewport::default(), ChartSize::new(300.0, 200.0), &estimate_text_width);
         assert!(c.step_cursor(&Viewport::default(), &f.frame, CursorStep::Next).is_none());
     }

@@ -62,6 +62,11 @@ pub struct Viewport {
     pub selection: Option<RangeSelection>,
     /// The range that stays selected, in a chart that [keeps one](CursorNavigation::snap_range).
     pub range: Option<[f64; 2]>,
+    /// The lower left and the upper right corner of the selected area, in a chart that
+    /// [selects one](CursorNavigation::selects_area).
+    pub area: Option<[[f64; 2]; 2]>,
+    /// The corner at which the selection of an area began.
+    pub area_anchor: Option<[f64; 2]>,
     /// Whether the user is dragging.
     pub dragging: bool,
 }
@@ -108,6 +113,11 @@ pub fn apply_input<C: CursorNavigation + ?Sized>(
 ) -> Viewport {
     let keeps_range = chart.snap_range(frame.x.domain()).is_some();
     if keeps_range && let Some(next) = apply_range_input(view, input, frame, chart) {
+        return next;
+    }
+    if chart.selects_area()
+        && let Some(next) = apply_area_input(view, input, frame, chart)
+    {
         return next;
     }
     let mut next = view.clone();
@@ -202,6 +212,11 @@ pub trait CursorNavigation {
     fn snap_range(&self, _selection: [f64; 2]) -> Option<[f64; 2]> {
         None
     }
+
+    /// Whether a drag selects an area, instead of a part of the x axis.
+    fn selects_area(&self) -> bool {
+        false
+    }
 }
 
 /// A user input event. Points are CSS pixels from the chart's top left corner.
@@ -274,6 +289,51 @@ impl ChartKeyboardKey {
             _ => return None,
         })
     }
+}
+
+/// Handles the input that selects or clears an area. `None` for other input.
+fn apply_area_input<C: CursorNavigation + ?Sized>(
+    view: &Viewport,
+    input: ChartInput,
+    frame: &PlotFrame,
+    chart: &C,
+) -> Option<Viewport> {
+    let corner_of = |view: &Viewport| Some([view.cursor?.x, view.cursor?.y?]);
+    let between = |[x0, y0]: [f64; 2], [x1, y1]: [f64; 2]| {
+        [[x0.min(x1), y0.min(y1)], [x0.max(x1), y0.max(y1)]]
+    };
+    let mut next = view.clone();
+    match input {
+        ChartInput::PointerDown(p) => {
+            next.cursor = ChartCursor::at_point(frame, p, false);
+            next.area_anchor = corner_of(&next);
+            next.dragging = next.area_anchor.is_some();
+        }
+        ChartInput::PointerMove(p) | ChartInput::PointerUp(p) if view.dragging => {
+            next.cursor = ChartCursor::at_point(frame, p, true);
+            let anchor @ [x, y] = view.area_anchor?;
+            let start = frame.to_pixel_point(x, y);
+            if (start.x - p.x).hypot(start.y - p.y) >= MIN_DRAG_PX {
+                next.area = Some(between(anchor, corner_of(&next)?));
+            }
+            if matches!(input, ChartInput::PointerUp(_)) {
+                (next.dragging, next.area_anchor) = (false, None);
+            }
+        }
+        ChartInput::Key { key: ChartKeyboardKey::Escape, .. } => {
+            next.area.take()?;
+            next.area_anchor = None;
+        }
+        ChartInput::Key { key, shift } => {
+            handle_key(&mut next, key, false, frame, chart);
+            next.area_anchor = view.area_anchor.or(corner_of(view)).filter(|_| shift);
+            if let Some((anchor, head)) = next.area_anchor.zip(corner_of(&next)) {
+                next.area = Some(between(anchor, head));
+            }
+        }
+        _ => return None,
+    }
+    Some(next)
 }
 
 /// Handles the input that selects, changes or uses a kept range. `None` for other input.

@@ -25,7 +25,11 @@ impl<'a> ValueExtent<'a> {
     pub fn include_line(&mut self, x: &[f64], y: &[f64], [from, to]: [f64; 2]) {
         let x = &x[..x.len().min(y.len())];
         let visible = x.partition_point(|v| *v < from)..x.partition_point(|v| *v <= to);
-        for &value in y.get(visible).unwrap_or_default() {
+        self.include(y.get(visible).unwrap_or_default());
+    }
+
+    pub fn include(&mut self, values: &[f64]) {
+        for &value in values {
             if self.axis.kind.can_show(value) {
                 let [low, high] = self.ends.unwrap_or([value, value]);
                 self.ends = Some([low.min(value), high.max(value)]);

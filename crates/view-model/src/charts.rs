@@ -14,6 +14,7 @@ pub mod groups;
 pub(crate) mod live;
 mod measure;
 pub mod over_time;
+pub(crate) mod request_dots;
 pub(crate) mod time_series;
 pub(crate) mod timeline_marks;
 pub(crate) mod value_axis;

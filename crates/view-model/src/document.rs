@@ -23,6 +23,7 @@ pub mod html;
 mod latency_groups;
 pub mod live;
 mod plan_block;
+mod request_groups;
 mod rough_legend;
 pub mod run;
 mod slowest;

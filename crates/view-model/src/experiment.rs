@@ -17,7 +17,7 @@ use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{Curve, CurvePoint, LineChart};
 use fwit_chart::number::AxisQuantity;
-use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank};
+use fwit_chart::percentile::{PercentileCurve, max_reliable_rank, percentile_plot};
 use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_quantities::units::format_three_significant_digits;
 
@@ -184,7 +184,7 @@ pub(crate) fn variant_percentile_chart(
     }
     let title = format!("Latency by percentile, typical period, {operation_group}");
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
-    Ok(Some(Arc::new(PercentileChart::new(&title, axis, curves)?)))
+    Ok(Some(Arc::new(percentile_plot(&title, axis, curves)?)))
 }
 
 pub fn experiment_headline(view: &ExperimentView) -> Headline {

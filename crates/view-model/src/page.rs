@@ -5,6 +5,7 @@ pub mod filter_options;
 pub(crate) mod host;
 pub mod plan_form;
 mod query;
+pub mod request_filters;
 mod result_tab;
 pub mod route;
 pub mod share_link_messages;

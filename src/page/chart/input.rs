@@ -124,7 +124,10 @@ impl PlotInput {
         }
         let Some(key) = ChartKeyboardKey::parse(&event.key()) else { return };
         let has_something_to_end = |view: &Viewport| {
-            view.selection.is_some() || view.range.is_some() || view.x_range.is_some()
+            view.selection.is_some()
+                || view.range.is_some()
+                || view.area.is_some()
+                || view.x_range.is_some()
         };
         // Otherwise Escape also closes an enlarged chart.
         if key != ChartKeyboardKey::Escape

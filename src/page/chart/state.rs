@@ -5,6 +5,7 @@ use std::sync::Arc;
 use fwit_chart::figure::Chart;
 use fwit_chart::readout::LegendEntry;
 use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKeyboardKey, Viewport, apply_input};
+use fwit_view_model::page::request_filters::RequestFilters;
 use fwit_view_model::run::selection::round_out_to_seconds;
 use leptos::prelude::*;
 
@@ -27,6 +28,8 @@ pub(super) struct SharedChartState {
     pub range: Option<SelectedRange>,
     /// In place of `time_range`, for a chart with another x axis.
     pub zoom: Option<SelectedRange>,
+    /// They have the selected area, except during a drag.
+    pub requests: Option<RwSignal<RequestFilters>>,
     pub hidden: Option<HiddenSeries>,
 }
 
@@ -59,6 +62,9 @@ impl FigureState {
             if let Some(zoom) = shared.zoom {
                 view.x_range = zoom.value.get();
             }
+            if let Some(requests) = shared.requests.filter(|_| !view.dragging) {
+                view.area = requests.read().area;
+            }
             view.range = shared.range.and_then(|range| range.value.get());
             view
         });
@@ -90,7 +96,13 @@ impl FigureState {
     }
 
     fn update_shared_state(self, before: &Viewport, next: &Viewport, input: ChartInput) {
-        let SharedChartState { cursor, time_range, range, zoom, hidden } = self.shared;
+        let SharedChartState { cursor, time_range, range, zoom, requests, hidden } = self.shared;
+        if let Some(requests) = requests
+            && !next.dragging
+            && requests.read_untracked().area != next.area
+        {
+            requests.write().select_area(next.area);
+        }
         let cursor_x = next.cursor.map(|cursor| cursor.x);
         if let Some(cursor) = cursor
             && cursor.get_untracked() != cursor_x

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use fwit_analysis::run::select::{RunSelection, SelectionView};
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile};
+use fwit_view_model::page::request_filters::RequestFilters;
 use fwit_view_model::page::view_state::{EnlargedView, ResultTab, ResultViewState};
 use fwit_view_model::run::selection::round_out_to_seconds;
 use leptos::prelude::*;
@@ -41,6 +42,7 @@ pub struct ResultFilters {
     pub fault: RwSignal<Option<usize>>,
     /// `None` until the user has used the switch.
     pub shows_intervals: RwSignal<Option<bool>>,
+    pub requests: RwSignal<RequestFilters>,
 }
 
 impl ResultFilters {
@@ -60,6 +62,7 @@ impl ResultFilters {
             enlarged: RwSignal::new(None),
             fault: RwSignal::new(None),
             shows_intervals: RwSignal::new(None),
+            requests: RwSignal::default(),
         }
     }
 
@@ -73,7 +76,9 @@ impl ResultFilters {
             enlarged,
             fault,
             shows_intervals,
+            requests,
         } = state;
+        self.requests.set(requests);
         self.tab.set(tab);
         self.measure.set(measure);
         self.time_range.set(seconds.map(|(from, to)| [f64::from(from), f64::from(to)]));
@@ -98,6 +103,7 @@ impl ResultFilters {
             enlarged: self.enlarged.get(),
             fault: self.fault.get(),
             shows_intervals: self.shows_intervals.get(),
+            requests: self.requests.get(),
         }
     }
 

@@ -3,9 +3,7 @@
 use std::collections::BTreeMap;
 
 use fwit_run_file::format::RunFile;
-use fwit_stats::buckets::BucketedSample;
 use fwit_stats::histogram::recorded_buckets;
-use fwit_stats::latency_groups::bimodal::find_mode_bins;
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 use hdrhistogram::Histogram;
 
@@ -128,12 +126,10 @@ pub(super) fn build_log_histogram(op: Option<&str>, h: &Histogram<u64>) -> LogHi
     };
     let edges_us: Vec<f64> =
         (first..=last + 1).map(|b| 10_f64.powf(b as f64 / BINS_PER_DECADE)).collect();
-    let modes = find_mode_bins(&BucketedSample::from_histogram(h), &edges_us);
     LogHistogram {
         op: op.map(Into::into),
         edges_us,
         counts: (first..=last).map(|b| bins.get(&b).copied().unwrap_or_default()).collect(),
-        modes: modes.into_iter().map(|bin| bin as u32).collect(),
     }
 }
 

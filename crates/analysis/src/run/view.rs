@@ -471,8 +471,6 @@ pub struct LogHistogram {
     pub edges_us: Vec<f64>,
     /// Samples per bin.
     pub counts: Vec<u64>,
-    /// Its modes, as indexes of bins: the top of each peak that is not noise.
-    pub modes: Vec<u32>,
 }
 
 /// Latency over time, for a heat map: one column per second (or per several, in long runs), and

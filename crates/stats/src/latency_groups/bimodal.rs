@@ -113,40 +113,6 @@ pub fn find_clearest_valley(
     Some(HistogramValley { boundary, fraction_below: sample.cdf(boundary), depth, score })
 }
 
-/// The modes of a sample, as indices of bins that have equal widths in the logarithm. Each is the
-/// highest bin between two valleys that [`find_clearest_valley`] would accept. Empty for fewer than
-/// [`MIN_VALLEY_SAMPLES`] samples. The smallest difference between two values is used as the
-/// clock's step.
-pub fn find_mode_bins(sample: &BucketedSample, edges: &[f64]) -> Vec<usize> {
-    if sample.sample_count() < MIN_VALLEY_SAMPLES || edges.len() < 2 {
-        return Vec::new();
-    }
-    let steps = sample.buckets().windows(2).map(|pair| pair[1].low - pair[0].low);
-    let clock_resolution = steps.fold(f64::INFINITY, f64::min);
-    mode_bins_of_counts(&bin_counts(
-        sample.buckets(),
-        edges,
-        if clock_resolution.is_finite() { clock_resolution } else { 0.0 },
-    ))
-}
-
-fn mode_bins_of_counts(raw: &[f64]) -> Vec<usize> {
-    let total = raw.iter().sum::<f64>();
-    let smooth = smooth_counts(raw);
-    let mut pending_ranges = vec![(0, raw.len())];
-    let mut found = Vec::new();
-    while let Some((from, to)) = pending_ranges.pop() {
-        match best_scoring_valley(&raw[from..to], &smooth[from..to], MIN_SIDE_FRACTION * total) {
-            Some(ValleyBin { bin: valley_bin, .. }) => {
-                pending_ranges.extend([(from, from + valley_bin), (from + valley_bin, to)]);
-            }
-            None => found.extend((from..to).max_by(|a, b| raw[*a].total_cmp(&raw[*b]))),
-        }
-    }
-    found.sort_unstable();
-    found
-}
-
 /// Averages each bin with its neighbours, which have half the weight.
 fn smooth_counts(raw: &[f64]) -> Vec<f64> {
     let average = |i: usize| {
@@ -302,41 +268,5 @@ mod tests {
         assert_eq!(find_clearest_valley(&rounded_sample(&[0.0; 1000], 0.0), 0.0), None);
         let negative: Vec<f64> = (0..100).map(|i| f64::from(i) - 50.0).collect();
         assert_eq!(find_clearest_valley(&rounded_sample(&negative, 0.0), f64::NAN), None);
-    }
-
-    #[test]
-    fn counts_modes_and_ignores_noise() {
-        let hill = |middle: f64, count: f64| {
-            move |bin: usize| count * libm::exp(-((bin as f64 - middle) / 2.0).powi(2))
-        };
-        let hills_of = |list: &[&dyn Fn(usize) -> f64]| -> Vec<usize> {
-            let counts = (0..40).map(|bin| list.iter().map(|hill| hill(bin)).sum::<f64>().floor());
-            mode_bins_of_counts(&counts.collect::<Vec<_>>())
-        };
-        let a = hill(6.0, 900.0);
-        let b = hill(18.0, 400.0);
-        let c = hill(32.0, 500.0);
-        assert_eq!(hills_of(&[&a]), [6]);
-        assert_eq!(hills_of(&[&a, &b, &c]), [6, 18, 32]);
-        // Too few samples for a significant difference, and less than 5 %.
-        assert_eq!(hills_of(&[&hill(6.0, 9.0), &hill(18.0, 1.9)]), [6]);
-        assert_eq!(hills_of(&[&a, &hill(25.0, 20.0)]), [6]);
-        assert_eq!(mode_bins_of_counts(&[100.0]), [0]);
-    }
-
-    #[test]
-    fn clock_ticks_are_not_modes() {
-        // Whole milliseconds, as in JMeter's files, with 20 bins per decade.
-        let edges: Vec<f64> = (54..=74).map(|bin| libm::pow(10.0, f64::from(bin) / 20.0)).collect();
-        let modes_of = |times: &[(f64, usize)]| {
-            let values = times.iter().flat_map(|(ms, n)| vec![ms * 1_000.0; *n]);
-            find_mode_bins(
-                &BucketedSample::from_values(&values.collect::<Vec<_>>(), 0.0).unwrap(),
-                &edges,
-            )
-        };
-        assert_eq!(modes_of(&[(1.0, 300), (2.0, 500), (3.0, 200)]).len(), 1);
-        assert_eq!(modes_of(&[(1.0, 20)]), Vec::<usize>::new());
-        assert_eq!(modes_of(&[(1.0, 300), (1.1, 300), (4.0, 300), (4.4, 200)]).len(), 2);
     }
 }

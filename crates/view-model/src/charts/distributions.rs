@@ -18,9 +18,9 @@ use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::heatmap::{Heatmap, HeatmapGrid, HeatmapLine};
-use fwit_chart::histogram::{BarHeightMode, HistogramChart, HistogramSeries, ValueMark};
+use fwit_chart::histogram::{BarHeightMode, HistogramSeries, histogram_plot};
 use fwit_chart::number::AxisQuantity;
-use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank};
+use fwit_chart::percentile::{PercentileCurve, max_reliable_rank, percentile_plot};
 use fwit_chart::scene::DashPattern;
 use fwit_chart::strip::{StripChart, StripClient, StripClientGroup, StripRow};
 
@@ -231,11 +231,7 @@ fn build_percentile_chart<'a>(
     if curves.is_empty() {
         return Ok(None);
     }
-    Ok(some_chart(PercentileChart::new(
-        title,
-        ChartAxis::log("latency", AxisQuantity::Micros),
-        curves,
-    )?))
+    Ok(some_chart(percentile_plot(title, ChartAxis::log("latency", AxisQuantity::Micros), curves)?))
 }
 
 /// Percentile curves of several runs, with confidence intervals if known.
@@ -272,7 +268,7 @@ pub(crate) fn comparison_percentile_chart(
         measure,
     );
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
-    Ok(some_chart(PercentileChart::new(&title, axis, curves)?))
+    Ok(some_chart(percentile_plot(&title, axis, curves)?))
 }
 
 /// The colour of an operation, which is the same in all charts of a run. All operations together
@@ -361,7 +357,6 @@ fn histogram_of(run: &RunView, kind: Option<OperationKind>) -> Option<&LogHistog
     }
 }
 
-/// The distribution of latencies, with its modes.
 pub(crate) fn latency_histogram(
     run: &RunView,
     kind: Option<OperationKind>,
@@ -375,19 +370,8 @@ pub(crate) fn latency_histogram(
     let label = "requests".into();
     let spreads = vec![HistogramSeries { label, color, counts: h.counts.clone() }];
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
-    let chart =
-        HistogramChart::new(title, axis, h.edges_us.clone(), spreads, BarHeightMode::Count)?;
-    let mark = |bin: &u32| {
-        let bin = *bin as usize;
-        let at = (h.edges_us.get(bin)? * h.edges_us.get(bin + 1)?).sqrt();
-        Some(ValueMark {
-            value: at,
-            label: format!("peak ≈{}", AxisQuantity::Micros.format_value(at)),
-            color: ColorName::Text,
-        })
-    };
-    let marks = h.modes.iter().filter_map(mark);
-    Ok(some_chart(marks.fold(chart, HistogramChart::with_mark)))
+    let chart = histogram_plot(title, axis, h.edges_us.clone(), spreads, BarHeightMode::Count)?;
+    Ok(some_chart(chart))
 }
 
 /// The share of each run's requests by cluster latency.
@@ -428,7 +412,7 @@ pub(crate) fn comparison_histogram(
     }
     let edges_us = (first..=last).map(|index| (index as f64 * log_step).exp()).collect();
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
-    HistogramChart::new(
+    histogram_plot(
         &format!("{} distribution", latency_name(kind)),
         axis,
         edges_us,
@@ -476,10 +460,13 @@ pub(crate) fn latency_heatmap(
         medians.push([middle_s, f64::from(p50_us)]);
         tails.push([middle_s, f64::from(p99_us)]);
     }
-    let chart = Heatmap::new("Latency heat map", x, y, grid, counts.to_vec())?
+    let lines = vec![
+        HeatmapLine { label: "p50".into(), dash: DashPattern::Solid, points: medians },
+        HeatmapLine { label: "p99".into(), dash: DashPattern::Dashed, points: tails },
+    ];
+    let chart = Heatmap::new(y.quantity, grid, counts.to_vec())?
         .with_y_range_from_counts_after(run.file.window.warmup_s)
-        .with_line(HeatmapLine { label: "p50".into(), dash: DashPattern::Solid, points: medians })
-        .with_line(HeatmapLine { label: "p99".into(), dash: DashPattern::Dashed, points: tails });
+        .into_plot("Latency heat map", [x, y], lines);
     Ok(some_chart(chart.with_annotations(marks.to_time_annotations())))
 }
 

@@ -218,12 +218,8 @@ fn run_with_chart_data(id: &str) -> RunView {
     run.cluster_curves = vec![curve(None, None), curve(Some("get"), None), curve(None, Some("n1"))];
     run.heat =
         LatencyHeatMap { column_s: 1, edges_us: vec![1.0, 2.0, 4.0], counts: vec![1, 0, 2, 3] };
-    run.histograms = vec![LogHistogram {
-        op: None,
-        edges_us: vec![1.0, 2.0, 4.0],
-        counts: vec![5, 6],
-        modes: vec![1],
-    }];
+    run.histograms =
+        vec![LogHistogram { op: None, edges_us: vec![1.0, 2.0, 4.0], counts: vec![5, 6] }];
     run
 }
 

@@ -135,6 +135,8 @@ pub enum PageControl {
     /// Describes the slowest request of the second at the cursor.
     SlowestAtCursor,
     TraceViewer,
+    /// The colours and the selection of the dots.
+    RequestFilters,
     /// Saves the contradiction with this index.
     Contradiction(usize),
     /// Pairs operations that have different names in the compared runs.
@@ -281,6 +283,8 @@ pub enum ChartSync {
     Time,
     /// Its points are runs, which a click opens.
     Runs,
+    /// Its points are sampled requests, which a click opens and a drag selects.
+    Requests,
 }
 
 impl ChartPanel {

@@ -18,6 +18,7 @@ use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::{Metric, Scope, Statistic, Subject};
 use fwit_analysis::run::compare::{ControlRun, compared_measure};
+use fwit_analysis::run::explain::group_changes::GroupChanges;
 use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::operation_aliases::unmatched_operations;
 use fwit_analysis::run::select::RunSelection;
@@ -133,6 +134,7 @@ struct Compared<'a> {
     input: ComparisonInput<'a>,
     figures: Figures<'a>,
     focus: Focus,
+    request_groups: Option<GroupChanges>,
     subject: Subject,
     shape: Shape,
     /// Whether a third run tries a routing of reads.
@@ -233,6 +235,7 @@ fn build_document(mut input: ComparisonInput) -> Document {
         figures,
         subject,
         focus,
+        request_groups: headline_input.request_groups(),
         shape,
         has_added_routing: headline_input.added_routing().is_some(),
         labels: EndpointLabels::new(input.whole_runs),

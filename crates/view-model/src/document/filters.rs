@@ -5,6 +5,7 @@ use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
 use super::{BuiltTabs, Document};
 use crate::headline::add_remark;
+use crate::page::request_filters::RequestFilters;
 use crate::run::endpoints::EndpointLabels;
 use crate::run::selection::selection_label;
 use crate::run::time_origin::time_origin_s;
@@ -22,6 +23,8 @@ pub struct RunFilters<'a> {
     pub tabs: BuiltTabs,
     /// The index of the fault whose phases are shown; `None` for the worst.
     pub fault: Option<usize>,
+    /// `None` outside the page.
+    pub requests: Option<&'a RequestFilters>,
 }
 
 /// Empty for whole runs.

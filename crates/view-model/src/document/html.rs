@@ -327,7 +327,14 @@ fn render_cell(cell: &TableCell, header: &ColumnHeader, is_row_header: bool) -> 
 fn render_cell_content(cell: &TableCell) -> Markup {
     let text = UntrustedText(&cell.text);
     html! {
-        @if let RowKind::Parent { is_open } = cell.row {
+        @if let Some(series) = cell.key {
+            svg.row-key aria-hidden="true" viewBox="0 0 2 2" {
+                circle cx="1" cy="1" r="1" fill={ "var(--series-" (series + 1) ")" } {}
+            }
+        }
+        @if cell.selects_group {
+            span.selects-group role="link" tabindex="0" data-group=(text) { (text) }
+        } @else if let RowKind::Parent { is_open } = cell.row {
             details.fold open[is_open] { summary { (text) } }
         } @else if let Some(link) = &cell.link {
             @let is_external = !link.starts_with('#');

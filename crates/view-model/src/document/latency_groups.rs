@@ -10,17 +10,18 @@ use crate::number_format::{format_integer, format_ms};
 /// Groups of clients leave the first two colours to compared runs.
 const FIRST_GROUP_COLOR: usize = 2;
 
+/// A sample says more about its requests. Groups of clients are not in it.
+fn lacks_findings(run: &RunView) -> bool {
+    run.clients.is_empty() || !run.file.sample.is_empty() && !run.client_groups.has_groups()
+}
+
 pub(super) fn run_group_blocks(run: &RunView) -> Vec<Block> {
-    if run.clients.is_empty() {
-        Vec::new()
-    } else {
-        finding_blocks("this run", &run.latency_groups)
-    }
+    if lacks_findings(run) { Vec::new() } else { finding_blocks("this run", &run.latency_groups) }
 }
 
 /// The latency groups of one of several runs, under a heading with the run's name.
 pub(super) fn group_blocks_with_heading(name: &str, run: &RunView) -> Vec<Block> {
-    if run.clients.is_empty() {
+    if lacks_findings(run) {
         return Vec::new();
     }
     [vec![Block::Text(TextStyle::Heading, name.into())], finding_blocks(name, &run.latency_groups)]

@@ -2,6 +2,7 @@
 
 pub(super) mod board;
 pub(super) mod faults;
+pub mod requests;
 pub(super) mod stages;
 pub(super) mod tabs;
 pub(super) mod tiles;
@@ -89,6 +90,7 @@ impl<'a> ShownRun<'a> {
 pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
     let shown = ShownRun::new(run, filters);
     let mut document = first_screen_document(run, filters);
+    requests::show_dots_on_board(&shown, &mut document);
     if filters.tabs == super::BuiltTabs::All {
         document.brief = brief_blocks(&shown);
         let error = describe_main_error(&shown, &document);
@@ -96,12 +98,12 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
     }
     let tabs = [
         Some(ResultTab::Summary),
-        has_distribution(run).then_some(ResultTab::Distribution),
+        has_distribution(run).then_some(ResultTab::Requests),
         (run.file.nodes.len() > 1 || run.file.source.is_none()).then_some(ResultTab::Nodes),
         Some(ResultTab::Details),
     ];
     document.with_tabs(tabs.into_iter().flatten().collect(), filters.tabs, &|tab| match tab {
-        ResultTab::Distribution => distribution_sections(&shown),
+        ResultTab::Requests => distribution_sections(&shown, filters),
         ResultTab::Nodes => node_sections(&shown),
         ResultTab::Details => detail_sections(&shown, filters),
         _ => tabs::summary_sections(&shown, filters.tabs),
@@ -147,6 +149,7 @@ fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
     table.max_brief_rows = Some(MAX_ROWS);
     let has_table = search.is_some() || !has_only_flows(shown.selected);
     let mut blocks = Vec::from_iter(has_table.then(|| table.into_block()));
+    blocks.extend(requests::summary_table(shown).filter(|table| !table.is_empty()));
     blocks.extend(flow_blocks(shown.selected));
     if is_whole_run {
         blocks.splice(0..0, stages::stage_blocks(run));

@@ -1,6 +1,6 @@
 //! The section with a run's slowest requests.
 
-use fwit_analysis::run::view::RunView;
+use fwit_analysis::run::view::{RunView, SlowRequest};
 
 use super::{Block, ColumnHeader, DocumentTable, PageControl, RunFilters, TableCell, text_column};
 use crate::run::slowest_requests::{
@@ -11,14 +11,23 @@ use crate::run::time_origin::time_origin_s;
 const MAX_SLOWEST_ROWS: usize = 20;
 const MAX_SLOWEST_ROWS_IN_TEXT: usize = 5;
 
-pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
+pub(super) fn slowest_request_blocks(
+    run: &RunView,
+    requests: &[SlowRequest],
+    filters: RunFilters,
+) -> Vec<Block> {
     let mut blocks = Vec::new();
-    if run.file.slowest.iter().any(|slow| extract_trace_id(&slow.id).is_some()) {
+    if requests.iter().any(|slow| extract_trace_id(&slow.id).is_some()) {
         blocks.push(Block::Control(PageControl::TraceViewer));
     }
-    let mut options = vec![slowest_requests_option(run, None, filters.trace_viewer)];
+    let mut options = vec![slowest_requests_option(run, requests, None, filters.trace_viewer)];
     for row in &run.by_op {
-        options.push(slowest_requests_option(run, row.op.as_deref(), filters.trace_viewer));
+        options.push(slowest_requests_option(
+            run,
+            requests,
+            row.op.as_deref(),
+            filters.trace_viewer,
+        ));
     }
     blocks.push(Block::Alternatives("Requests of", options));
     blocks
@@ -27,13 +36,14 @@ pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<
 /// The name and the table of one operation, or of all.
 fn slowest_requests_option(
     run: &RunView,
+    requests: &[SlowRequest],
     op: Option<&str>,
     trace_viewer: &str,
 ) -> (String, Vec<Block>) {
     let headers = SlowRequestColumn::ALL.map(column_header).into();
     let origin_s = time_origin_s(&[run]);
     let mut rows = Vec::new();
-    for slow in slowest_requests(run, op, MAX_SLOWEST_ROWS) {
+    for slow in slowest_requests(requests, op, MAX_SLOWEST_ROWS) {
         let cell = |column: SlowRequestColumn| {
             let link = match column {
                 SlowRequestColumn::KeyAndId => trace_viewer_url(trace_viewer, &slow.id),

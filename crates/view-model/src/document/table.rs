@@ -240,6 +240,10 @@ pub struct TableCell {
     pub opens_row: Option<usize>,
     /// The operation that a click selects in the page.
     pub selects_operation: Option<String>,
+    /// Whether its text names a group of requests, which a click shows alone.
+    pub selects_group: bool,
+    /// The series whose colour its dots have.
+    pub key: Option<usize>,
     /// The sort key.
     pub value: Option<f64>,
 }

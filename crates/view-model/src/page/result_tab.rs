@@ -4,7 +4,7 @@
 pub enum ResultTab {
     #[default]
     Summary,
-    Distribution,
+    Requests,
     Nodes,
     /// The single operations of a sweep.
     Operations,
@@ -21,7 +21,7 @@ impl ResultTab {
     pub fn label(self) -> &'static str {
         match self {
             ResultTab::Summary => "Summary",
-            ResultTab::Distribution => "Distribution",
+            ResultTab::Requests => "Requests",
             ResultTab::Nodes => "Nodes and clients",
             ResultTab::Operations => "Operations",
             ResultTab::Curves => "More curves",

@@ -12,6 +12,7 @@ use fwit_analysis::run::view::{Measure, OperationKind, Percentile};
 use fwit_plan::protocol::encode_query_value;
 
 use super::query::query_values;
+use super::request_filters::RequestFilters;
 pub use super::result_tab::ResultTab;
 use crate::filter_names::OPERATION_KINDS;
 pub use crate::filter_names::percentile_label;
@@ -21,7 +22,7 @@ const MAX_VALUES_PER_PARAMETER: usize = 100;
 
 /// Each tab's name in a URL, followed by the names that earlier releases had.
 const TAB_URL_NAMES: [(&str, ResultTab); 10] = [
-    ("charts", ResultTab::Distribution),
+    ("charts", ResultTab::Requests),
     ("nodes", ResultTab::Nodes),
     ("by-operation", ResultTab::Operations),
     ("curves", ResultTab::Curves),
@@ -50,6 +51,7 @@ pub struct ResultViewState {
     pub fault: Option<usize>,
     /// `intervals=on` or `intervals=off`. Otherwise the kind of result decides.
     pub shows_intervals: Option<bool>,
+    pub requests: RequestFilters,
 }
 
 /// What a chart over time shows.
@@ -114,6 +116,7 @@ impl Default for ResultViewState {
             enlarged: None,
             fault: None,
             shows_intervals: None,
+            requests: RequestFilters::default(),
         }
     }
 }
@@ -192,6 +195,7 @@ impl ResultViewState {
             enlarged,
             fault: index("fault"),
             shows_intervals: first("intervals").map(|switch| switch == "on"),
+            requests: RequestFilters::from_query(&first),
         }
     }
 
@@ -249,9 +253,16 @@ impl ResultViewState {
         if let Some(shows_intervals) = self.shows_intervals {
             put("intervals", if shows_intervals { "on" } else { "off" });
         }
+        for (name, value) in
+            RequestFilters::PARAMETERS.into_iter().zip(self.requests.to_query_values())
+        {
+            value.iter().for_each(|value| put(name, value));
+        }
         let is_unrelated = |pair: &&str| {
             let name = pair.split('=').next().unwrap_or_default();
-            !pair.is_empty() && !QUERY_PARAMETERS.contains(&name)
+            !pair.is_empty()
+                && !QUERY_PARAMETERS.contains(&name)
+                && !RequestFilters::PARAMETERS.contains(&name)
         };
         pairs.extend(query.split('&').filter(is_unrelated).map(ToString::to_string));
         if pairs.is_empty() { path.to_string() } else { format!("{path}?{}", pairs.join("&")) }
@@ -274,6 +285,12 @@ mod tests {
                 zoom: Some([-0.5, 17.0]),
             }),
             fault: Some(0),
+            requests: RequestFilters {
+                color_by: Some("X-Cache".into()),
+                group: Some(("node: n3".into(), Some("node".into()))),
+                area: Some([[0.5, 100.0], [2.0, 900.0]]),
+                opened: Some(7),
+            },
             shows_intervals: Some(true),
             tab: ResultTab::Nodes,
             measure: Measure::Response,

@@ -65,6 +65,14 @@ pub(crate) fn has_distant_leader(run: &RunView) -> bool {
     rank_run_findings(run, large_client_delay(run)).has_distant_leader
 }
 
+pub(crate) fn leads_with_slow_requests(run: &RunView) -> bool {
+    run.file.explanations.slow.is_some()
+        && matches!(
+            rank_run_findings(run, large_client_delay(run)).verdict,
+            Some(RunFinding::SlowGroup(..))
+        )
+}
+
 /// Without the outages that the verdict on a fault already reports.
 pub(crate) fn problems_beside_verdict(run: &RunView) -> impl Iterator<Item = &RunProblem> {
     let has_faults = !faults::find(run).is_empty();

@@ -12,12 +12,12 @@ use crate::number_format::{format_elapsed, format_stopwatch_time};
 
 /// The slowest requests of an operation, or of all, slowest first.
 pub(crate) fn slowest_requests<'a>(
-    run: &'a RunView,
+    requests: &'a [SlowRequest],
     op: Option<&str>,
     limit: usize,
 ) -> Vec<&'a SlowRequest> {
     let mut list: Vec<&SlowRequest> =
-        run.file.slowest.iter().filter(|slow| op.is_none_or(|op| slow.op == op)).collect();
+        requests.iter().filter(|slow| op.is_none_or(|op| slow.op == op)).collect();
     list.sort_by_key(|slow| (Reverse(slow.took_us), slow.at_us));
     list.truncate(limit);
     list
@@ -174,10 +174,12 @@ mod tests {
             sample_slow_request("get", 7_000),
             sample_slow_request("set", 8_000),
         ];
-        let ops: Vec<&str> =
-            slowest_requests(&run, None, 2).iter().map(|slow| slow.op.as_str()).collect();
+        let ops: Vec<&str> = slowest_requests(&run.file.slowest, None, 2)
+            .iter()
+            .map(|slow| slow.op.as_str())
+            .collect();
         assert_eq!(ops, ["get", "set"]);
-        assert_eq!(slowest_requests(&run, Some("set"), 20).len(), 1);
+        assert_eq!(slowest_requests(&run.file.slowest, Some("set"), 20).len(), 1);
         assert_eq!(
             SlowRequestColumn::ALL.map(|column| column.text(&run.file.slowest[0], 0)),
             [

@@ -53,7 +53,7 @@ pub(crate) fn describe_test(test: &Test) -> String {
     }
 }
 
-fn name_term(Term { attribute, test }: &Term) -> String {
+pub(crate) fn name_term(Term { attribute, test }: &Term) -> String {
     let name = attribute_name(attribute);
     match attribute {
         _ if is_absence(test) => format!("no {name}"),

@@ -33,7 +33,7 @@ fn shared_link_reproduces_result_and_selection() {
 
     // The address changes without a new history entry, and a reload shows the same selection.
     let before = browser.eval("return history.length;", &[]).unwrap();
-    click_button(&browser, "Distribution");
+    click_button(&browser, "Requests");
     let series = "document.querySelector('.chart-key[aria-pressed=true]')";
     browser.wait_for(series, RUN_TIMEOUT).unwrap();
     browser.eval(&format!("{series}.click();"), &[]).unwrap();

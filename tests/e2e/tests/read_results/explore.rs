@@ -173,7 +173,7 @@ fn plots_fill_the_window_and_keep_their_height_while_the_user_explores() {
         choose(&browser, "p99");
         wait(&browser, "document.querySelector('.tile').innerText.includes('p99')");
         assert_eq!(browser.eval(plot_height, &[]).unwrap(), before);
-        click_button(&browser, "Distribution");
+        click_button(&browser, "Requests");
         wait(&browser, "!document.querySelector('#summary')");
         assert_eq!(browser.eval(plot_height, &[]).unwrap(), before);
     }

@@ -75,7 +75,7 @@ fn selection_and_all_exports_match_native_output() {
         browser.eval(values, &[]).unwrap(),
         tiles.map(|tile| tile.value).collect::<serde_json::Value>()
     );
-    click_button(&browser, "Distribution");
+    click_button(&browser, "Requests");
     click_button(&browser, "Reset zoom");
     let is_reset = format!("document.querySelector('.reset-zoom').hidden && !{is_filtered}");
     browser.wait_for(&is_reset, RUN_TIMEOUT).unwrap();

@@ -31,6 +31,7 @@ use crate::document::block::new_section;
 use crate::document::chart_blocks::{TAB_CHART_HEIGHT, annotated_charts_block};
 use crate::document::client_dots::clients_block;
 use crate::document::errors::error_messages_table;
+use crate::document::request_groups::{changed_headers_table, changes_table, dots_of_runs};
 use crate::document::stats_table::time_parts_section;
 use crate::document::{
     Block, ChartSync, DocumentTable, PageControl, Section, TableCell, TextStyle, charts_block,
@@ -56,7 +57,7 @@ pub(super) fn list_tabs(compared: &Compared) -> Vec<ResultTab> {
     match if compared.is_side_by_side() { Shape::Pair } else { compared.shape } {
         Shape::Pair => {
             if has_distribution {
-                tabs.push(ResultTab::Distribution);
+                tabs.push(ResultTab::Requests);
             }
             if any_run(|run| run.file.nodes.len() > 1 || !run.clients.is_empty()) {
                 tabs.push(ResultTab::Nodes);
@@ -67,7 +68,7 @@ pub(super) fn list_tabs(compared: &Compared) -> Vec<ResultTab> {
                 tabs.push(ResultTab::OverTime);
             }
             if has_distribution {
-                tabs.push(ResultTab::Distribution);
+                tabs.push(ResultTab::Requests);
             }
         }
         Shape::Sweep => {
@@ -91,7 +92,7 @@ pub(super) fn sections_of(
 ) -> Vec<Section> {
     match tab {
         ResultTab::Summary => summary_sections(compared, series),
-        ResultTab::Distribution => distribution_sections(compared),
+        ResultTab::Requests => distribution_sections(compared),
         ResultTab::Nodes => node_sections(compared),
         ResultTab::OverTime => vec![over_time_section(compared)],
         ResultTab::Operations => {
@@ -123,6 +124,11 @@ fn summary_sections(compared: &Compared, series: Option<&RunTrend>) -> Vec<Secti
     blocks.extend(runs_apart_blocks(compared.grouping(), compared.input.measure));
     let mut sections =
         Vec::from_iter(leads_with_cluster(compared).then(|| cluster_section(compared)));
+    if let Some(changes) = compared.request_groups.as_ref().filter(|changes| changes.has_change()) {
+        let StyledRuns { selected, styles, .. } = compared.runs_of_first_row();
+        let blocks = vec![dots_of_runs(&selected, &styles, Some(changes)), changes_table(changes)];
+        sections.push(new_section(Main, "groups", "Groups of requests", blocks));
+    }
     sections.push(new_section(Main, "summary", "Summary", blocks));
 
     if compared.is_side_by_side() && !has_timeline {
@@ -158,6 +164,11 @@ fn distribution_sections(compared: &Compared) -> Vec<Section> {
     let runs = compared.runs_of_first_row();
     let charts = distribution_charts(compared, &runs);
     let mut sections = vec![new_section(Main, "percentiles", "Distribution", vec![charts])];
+    if runs.selected.len() == 2 {
+        let dots = dots_of_runs(&runs.selected, &runs.styles, compared.request_groups.as_ref());
+        let blocks = [dots].into_iter().chain(changed_headers_table(&runs.selected, &runs.styles));
+        sections.insert(0, new_section(Main, "requests", "Requests", blocks.collect()));
+    }
     if !compared.is_side_by_side() {
         sections.push(clients_section(compared, &runs));
     }

@@ -72,7 +72,9 @@ fn outcome_sections(run: &RunView, filters: RunFilters) -> Vec<Section> {
     let has_errors = !run.file.errors.is_empty();
     let errors_layout = if has_errors { Titled } else { Folded };
     let errors = errors::error_blocks(run, filters);
-    let slowest = slowest_request_blocks(run, filters);
+    // With a sample, they are in the tab of the requests.
+    let slowest = if run.file.sample.is_empty() { &run.file.slowest[..] } else { &[] };
+    let slowest = slowest_request_blocks(run, slowest, filters);
     let events_heading = if run.file.plan.has_leader() { "Leader and events" } else { "Events" };
     vec![
         new_section(Folded, "operations", "By operation", operations),
@@ -304,6 +306,7 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun, built: BuiltTabs) 
     if blocks.is_empty() && !has_only_flows(selected) {
         blocks.push(operations_table(shown).into_block());
     }
+    blocks.splice(0..0, super::requests::summary_table(shown));
     if selection.is_whole_run() {
         blocks.splice(0..0, super::stages::stage_blocks(whole));
     }
@@ -469,8 +472,17 @@ pub(super) fn has_distribution(run: &RunView) -> bool {
     !run.histograms.is_empty() || !run.seconds.is_empty() && !run.cluster_curves.is_empty()
 }
 
-pub(super) fn distribution_sections(shown: &ShownRun) -> Vec<Section> {
+pub(super) fn distribution_sections(shown: &ShownRun, filters: RunFilters) -> Vec<Section> {
     let ShownRun { whole, selected, measure, .. } = *shown;
+    if !whole.file.sample.is_empty() {
+        let curves = chart_block(
+            TAB_CHART_HEIGHT,
+            run_percentile_chart(selected, measure, CurveGrouping::Operation),
+        );
+        let mut sections = super::requests::request_sections(shown, filters);
+        sections.push(new_section(Main, "distribution", "Distribution", vec![curves]));
+        return sections;
+    }
     let mut plots = Vec::from_iter(
         distribution_kinds(&[selected]).into_iter().map(|kind| latency_histogram(selected, kind)),
     );
