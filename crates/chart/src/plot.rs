@@ -260,7 +260,7 @@ impl Chart for Plot {
         let mut items = Vec::new();
         match view.area.filter(|_| self.selects_area) {
             Some(area) => {
-                items.extend(draw_area(area.map(|[x, y]| frame.to_pixel_point(x, y)), frame))
+                items.extend(draw_area(area.map(|[x, y]| frame.to_pixel_point(x, y)), frame));
             }
             None if self.selects_area => {}
             None => axis::draw_selection(view, frame, &mut items),

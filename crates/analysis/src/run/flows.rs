@@ -146,21 +146,35 @@ pub struct PassBucket {
 }
 
 /// Passes are rarer than requests, so their buckets may be wider than `min_width_s`.
+/// Returns those of the leading flow, and those of the others by name.
 pub(super) fn build_pass_buckets(
     file: &RunFile,
     range: std::ops::Range<u32>,
     min_width_s: u32,
     selection: &RunSelection,
-) -> Vec<PassBucket> {
-    const WANTED_PASSES: f64 = 20.0;
-    const MIN_BUCKETS: u32 = 10;
+) -> (Vec<PassBucket>, BTreeMap<String, Vec<PassBucket>>) {
     let leading = match selection.seconds {
         Some((from, to)) => index_of_leading(&select_passes(file, from..to)),
         None => leading_flow(file).filter(|_| has_passes_per_second(file)),
     };
-    let Some(flow) = leading.map(|index| &file.flows[index]) else {
-        return Vec::new();
+    let Some(leading) = leading else { return Default::default() };
+    let with_passes =
+        file.flows.iter().filter(|flow| flow.ended() > 0 || flow.name == file.flows[leading].name);
+    let of_flow = |flow: &FlowResult| {
+        (flow.name.clone(), buckets_of_flow(file, flow, range.clone(), min_width_s))
     };
+    let mut by_flow = BTreeMap::from_iter(with_passes.map(of_flow));
+    (by_flow.remove(&file.flows[leading].name).unwrap_or_default(), by_flow)
+}
+
+fn buckets_of_flow(
+    file: &RunFile,
+    flow: &FlowResult,
+    range: std::ops::Range<u32>,
+    min_width_s: u32,
+) -> Vec<PassBucket> {
+    const WANTED_PASSES: f64 = 20.0;
+    const MIN_BUCKETS: u32 = 10;
     let wanted_s = (WANTED_PASSES * file.window.measured_s / flow.ended() as f64).ceil() as u32;
     let width_s = wanted_s.min(range.len() as u32 / MIN_BUCKETS).max(min_width_s).max(1);
     let buckets = range.clone().step_by(width_s as usize).map(|from_s| {

@@ -100,6 +100,9 @@ pub struct TimeBuckets {
     pub client_groups: Vec<ChartedGroup>,
     #[serde(default)]
     pub passes: Vec<PassBucket>,
+    /// Of the flows other than the leading one, by name.
+    #[serde(default)]
+    pub other_passes: std::collections::BTreeMap<String, Vec<PassBucket>>,
 }
 
 impl TimeBuckets {
@@ -247,13 +250,22 @@ pub fn build_time_buckets(
     }
     let ignores_nodes = !selection.nodes.is_empty() && !has_nodes;
     let from_s = selection.seconds.map_or(first_measured_second(file), |(from, _)| from);
-    let passes = build_pass_buckets(
+    let (passes, other_passes) = build_pass_buckets(
         file,
         from_s..list.last().map_or(0, |last| last.from_s + last.length_s),
         grid.width_s,
         selection,
     );
-    TimeBuckets { passes, grid, list, latency, ignores_operations, ignores_nodes, client_groups }
+    TimeBuckets {
+        passes,
+        other_passes,
+        grid,
+        list,
+        latency,
+        ignores_operations,
+        ignores_nodes,
+        client_groups,
+    }
 }
 
 /// Whether these operations have requests, but no second has them separately.

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use fwit_analysis::judgement::{Metric, Statistic};
 use fwit_analysis::run::flows::{PassBucket, leading_flow};
 use fwit_analysis::run::select::RunSelection;
+use fwit_analysis::run::time_buckets::TimeBuckets;
 use fwit_analysis::run::time_buckets::{
     BucketLatency, CommonTimeAxis, TimeBucket, end_of_complete_seconds,
 };
@@ -426,7 +427,12 @@ impl TimeCharts<'_> {
         let Statistic::Percentile(quantile) = metric.statistic else { return None };
         let (op, percentile) = (metric.operation()?, Percentile::from_quantile(quantile)?);
         let lines = Vec::from_iter(self.runs.iter().map(|run| {
-            self.pass_line(run, &|passes| Some(passes.steps_us.get(op)?[percentile]? as f64))
+            let TimeBuckets { passes, other_passes, .. } = &run.selected.buckets;
+            let has_step =
+                |all: &&Vec<PassBucket>| all.iter().any(|it| it.steps_us.contains_key(op));
+            let all =
+                [passes].into_iter().chain(other_passes.values()).find(has_step).unwrap_or(passes);
+            self.pass_line(run, all, &|passes| Some(passes.steps_us.get(op)?[percentile]? as f64))
         }));
         if self.measure != Measure::Cluster || lines.iter().any(|line| line.points.is_empty()) {
             return None;
@@ -437,8 +443,12 @@ impl TimeCharts<'_> {
     }
 
     /// Passes have wider buckets than requests, and each run has its own width.
-    fn pass_line(&self, run: &ChartedRun, value: &dyn Fn(&PassBucket) -> Option<f64>) -> Line {
-        let all = &run.selected.buckets.passes;
+    fn pass_line(
+        &self,
+        run: &ChartedRun,
+        all: &[PassBucket],
+        value: &dyn Fn(&PassBucket) -> Option<f64>,
+    ) -> Line {
         self.line(run, &run.style.name, &|bucket| {
             all.iter().rfind(|passes| passes.from_s <= bucket.from_s).and_then(value)
         })
@@ -454,7 +464,10 @@ impl TimeCharts<'_> {
         let line = |run: &ChartedRun| {
             let file = &run.selected.file;
             let flow = leading_flow(file).map(|index| file.flows[index].name.as_str());
-            self.pass_line(run, &|passes| value(passes).filter(|_| flow == metric.operation()))
+            let TimeBuckets { passes, other_passes, .. } = &run.selected.buckets;
+            let of_other = metric.operation().and_then(|name| other_passes.get(name));
+            let all = of_other.or((flow == metric.operation()).then_some(passes));
+            self.pass_line(run, all.map_or(&[], Vec::as_slice), &value)
         };
         let lines = Vec::from_iter(self.runs.iter().map(line));
         if lines.iter().all(|line| line.points.is_empty()) {

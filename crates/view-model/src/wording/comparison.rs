@@ -422,8 +422,10 @@ fn describe_outage_change(outage: &JudgedMetric, other: Option<&JudgedMetric>) -
 fn describe_pass_time(time: &PassTime) -> String {
     let Estimate { metric, values, .. } = &time.pass.estimate;
     let flow = metric.operation().filter(|_| time.has_other_flows);
+    // Only rough values are compared by their bounds.
+    let mark = super::explanation::rough_mark(time.pass.estimate.are_bounds_apart);
     let mut text = format!(
-        "a pass{} takes {} instead of {}",
+        "a pass{} takes {mark}{} instead of {mark}{}",
         flow.map(|flow| format!(" through “{flow}”")).unwrap_or_default(),
         format_value(metric, values.candidate),
         format_number(metric, values.baseline)
