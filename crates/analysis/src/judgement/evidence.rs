@@ -99,6 +99,9 @@ pub struct Estimate {
     pub is_approximate: bool,
     /// Whether the bounds of the two values are more than the margin apart.
     pub are_bounds_apart: bool,
+    /// Whether each value rests on few samples.
+    #[serde(default)]
+    pub are_rough: Sides<bool>,
     // The comparison sets the remaining fields.
     pub role: Role,
     /// What is wrong with these two values.
@@ -124,6 +127,7 @@ impl Estimate {
             error: GeneratorError::default(),
             is_approximate: false,
             are_bounds_apart: false,
+            are_rough: Sides::default(),
             is_lower_bound: false,
         }
     }

@@ -422,10 +422,10 @@ fn describe_outage_change(outage: &JudgedMetric, other: Option<&JudgedMetric>) -
 fn describe_pass_time(time: &PassTime) -> String {
     let Estimate { metric, values, .. } = &time.pass.estimate;
     let flow = metric.operation().filter(|_| time.has_other_flows);
-    // Only rough values are compared by their bounds.
-    let mark = super::explanation::rough_mark(time.pass.estimate.are_bounds_apart);
+    let marks = time.pass.estimate.are_rough.map(super::explanation::rough_mark);
+    let (before, after) = (marks.baseline, marks.candidate);
     let mut text = format!(
-        "a pass{} takes {mark}{} instead of {mark}{}",
+        "a pass{} takes {after}{} instead of {before}{}",
         flow.map(|flow| format!(" through “{flow}”")).unwrap_or_default(),
         format_value(metric, values.candidate),
         format_number(metric, values.baseline)

@@ -85,6 +85,7 @@ impl<'a> NoiseOfRuns<'a> {
         let bounds = before.bounds.zip(after.bounds);
         let mut estimate = Estimate {
             are_bounds_apart: bounds.is_some_and(|(a, b)| a.is_apart_from(b, 1.0 + metric.margin)),
+            are_rough: Sides::new(!before.has_enough_samples, !after.has_enough_samples),
             limits: Sides::new(before.limit(), after.limit()),
             is_approximate: before.is_approximate || after.is_approximate,
             ..Estimate::new(metric.clone(), values)
