@@ -175,7 +175,7 @@ fn write_until_stopped(
 }
 
 const HEADER: &str = "time,client,operation,node,status,outcome,latency_ms,warmup,\
-                                 response_ms,responding_node,bytes,request_id,error,run,data_file,data_line,purpose\r\n";
+                                 response_ms,responding_node,bytes,request_id,error,run,data_file,data_line,purpose,variant\r\n";
 
 /// Appends rows to a buffer. It runs on the engine's thread, so it avoids `format!`.
 /// docs/reference/export.md describes the columns.
@@ -213,6 +213,7 @@ impl RowWriter {
         write_text(out, &Vec::from_iter(rows.iter().map(|row| row.file.as_str())).join(" "));
         write_text(out, &Vec::from_iter(rows.iter().map(|row| row.line.to_string())).join(" "));
         write_text(out, purpose);
+        write_text(out, request.variant);
         out.extend_from_slice(b"\r\n");
     }
 
@@ -301,6 +302,7 @@ mod tests {
     pub fn sample_request(text: &str) -> LoggedRequest<'_> {
         LoggedRequest {
             run_id: "r",
+            variant: "v",
             issued: Micros::ZERO,
             origin: RequestOrigin::Load { client: 7, is_warmup: false },
             operation: "get",
@@ -322,7 +324,7 @@ mod tests {
             let rows: Vec<_> = csv::Reader::from_reader(&out[..]).records().map(Result::unwrap).collect();
             let cell = &rows[0][3];
             let expected =
-                ["2027-01-01T00:00:00.000042Z", "7", "get", cell, "", "timeout", "12.005", "false", "0.040", "", "", "", cell, "r", "", "", "load"];
+                ["2027-01-01T00:00:00.000042Z", "7", "get", cell, "", "timeout", "12.005", "false", "0.040", "", "", "", cell, "r", "", "", "load", "v"];
             prop_assert_eq!(&rows[..], [csv::StringRecord::from(&expected[..])]);
             prop_assert!(cell.trim_start_matches('\'') == text && !cell.trim_start().starts_with(['=', '+', '-', '@']) || cell.starts_with('\''));
         }

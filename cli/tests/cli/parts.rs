@@ -124,7 +124,7 @@ fn parts_have_their_own_clients_rows_and_records_and_add_up_to_the_servers_log()
     let keys = BTreeSet::from_iter(keys_and_runs.iter().map(|path| path.split('/').nth(2)));
     assert!(keys.len() == keys_and_runs.len() && keys.len() > 4, "{keys_and_runs:?}");
     let log = fs::read_to_string(folder.path().join("3.csv")).unwrap();
-    let of_load = log.lines().filter(|row| row.ends_with(",load"));
+    let of_load = log.lines().filter(|row| row.contains(",load,"));
     let clients = BTreeSet::from_iter(of_load.map(|row| row.split(',').nth(1).unwrap()));
     assert!(clients.is_subset(&["5", "6"].into()), "{clients:?}");
 }

@@ -67,6 +67,8 @@ pub struct SharedRunState<T, C> {
     pub transport: T,
     pub clock: C,
     pub run_id: String,
+    /// The name of an experiment's variant, for the request log. Otherwise that has the plan's name.
+    pub variant: std::cell::OnceCell<String>,
     pub session: Rc<WorkloadSession>,
     pub(crate) identities: Identities,
     /// They are never masked, although a short ID may equal a part of one. The origins of
@@ -108,6 +110,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             transport,
             clock,
             run_id,
+            variant: std::cell::OnceCell::new(),
             session,
             plan,
         };

@@ -71,6 +71,7 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
         environment.stop.clone(),
     );
     run.set_calibration(environment.calibration);
+    run.shared.variant.get_or_init(|| experiment.variants[variant].name.clone());
     run.defer_cleanup();
     run.shared
         .recording

@@ -16,6 +16,7 @@ pub trait RequestLog: Debug {
 #[derive(Debug)]
 pub struct LoggedRequest<'a> {
     pub run_id: &'a str,
+    pub variant: &'a str,
     /// When it was sent, on the run's clock.
     pub issued: Micros,
     pub origin: RequestOrigin,

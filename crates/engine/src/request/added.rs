@@ -54,6 +54,7 @@ impl<'a, 'r, T: Transport, C: Clock> AddedRequest<'a, 'r, T, C> {
             let latency = shared.clock.now().since(self.issued);
             log.record(&LoggedRequest {
                 run_id: &shared.run_id,
+                variant: shared.logged_variant(),
                 issued: self.issued,
                 origin: RequestOrigin::Added(purpose),
                 operation: &request.operation.name,

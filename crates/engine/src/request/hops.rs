@@ -526,6 +526,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             |node: u16| topology.nodes.get(usize::from(node)).map(|node| node.name.as_str());
         log.record(&LoggedRequest {
             run_id: &self.run_id,
+            variant: self.logged_variant(),
             issued: sample.issued,
             origin: RequestOrigin::Load {
                 client: self.session.inputs.client_in_whole_run(sample.client),
@@ -540,6 +541,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             transferred_bytes: sample.bytes.transferred,
             response,
         });
+    }
+
+    pub(crate) fn logged_variant(&self) -> &str {
+        self.variant.get_or_init(|| self.session.redactor().redact(&self.plan.name.as_str().into()))
     }
 
     fn redirects(&self) -> RedirectResolver<'_, T, C> {
