@@ -18,15 +18,15 @@ pub(super) fn render_request_controls(run: &RunView, filters: RwSignal<RequestFi
         Signal::stored(Vec::from_iter(color_choices(run).into_iter().enumerate().map(option)));
     let chosen = Signal::derive(move || filters.read().color_by.clone().unwrap_or_default());
     let choose = Callback::new(move |name: String| {
-        filters.write().color_by = Some(name).filter(|it| !it.is_empty())
+        filters.write().color_by = Some(name).filter(|it| !it.is_empty());
     });
     let group = move || filters.read().group.as_ref().map(|(name, _)| format!("Only {name}"));
     let has_selection =
         move || filters.with(|it| it.group.is_some() || it.area.is_some() || it.opened.is_some());
     let clear = move |_| {
         filters.update(|it| {
-            *it = RequestFilters { color_by: it.color_by.take(), ..RequestFilters::default() }
-        })
+            *it = RequestFilters { color_by: it.color_by.take(), ..RequestFilters::default() };
+        });
     };
     view! {
         <div class="request-controls">
