@@ -1,6 +1,6 @@
 //! Paints a chart that takes no input, for the preview of a link.
 
-use fwit_chart::figure::Chart;
+use fwit_chart::plot::Plot;
 use fwit_chart::scene::ChartSize;
 use fwit_chart::viewport::Viewport;
 use wasm_bindgen::JsCast as _;
@@ -17,7 +17,7 @@ pub fn set_height(parent: &Element, selector: &str, height: &str) -> Option<Html
 }
 
 /// Paints on the canvas in `host`, at the size of `host`.
-pub fn paint_chart_once(host: &Element, chart: &dyn Chart, view: &Viewport) -> Option<()> {
+pub fn paint_chart_once(host: &Element, chart: &Plot, view: &Viewport) -> Option<()> {
     let painter = CanvasPainter::new(host).ok()?;
     let surface =
         CanvasSurface::new(&host.query_selector("canvas").ok()??.unchecked_into()).ok()?;

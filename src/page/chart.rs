@@ -1,4 +1,4 @@
-//! Interactive charts: wraps any [`fwit_chart::figure::Chart`] with a legend, a cursor, a data
+//! Interactive charts: wraps any [`fwit_chart::plot::Plot`] with a legend, a cursor, a data
 //! table and export buttons.
 //!
 //! `fwit_chart` computes the scene, `browser::canvas` paints it, and `fwit_view_model::document`
@@ -15,8 +15,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use fwit_chart::figure::Chart;
 use fwit_chart::legend_symbol;
+use fwit_chart::plot::Plot;
 use fwit_chart::readout::LegendEntry;
 use fwit_chart::viewport::{ChartInput, Viewport};
 use fwit_view_model::document::ChartPanel;
@@ -37,7 +37,7 @@ static NEXT_ID: AtomicU32 = AtomicU32::new(0);
 /// `cursor` signal share their cursor on the x axis.
 #[component]
 pub fn ChartFigure(
-    #[prop(into)] chart: Signal<Arc<dyn Chart>>,
+    #[prop(into)] chart: Signal<Arc<Plot>>,
     /// A saved picture gets its keys and its note.
     panel: Memo<Option<ChartPanel>>,
     #[prop(into)] height: Signal<String>,
@@ -236,7 +236,7 @@ const ROWS_PER_PAGE: usize = 50;
 
 /// A chart's data as a paginated table, which is rendered only while it is open.
 #[component]
-fn PaginatedTable(chart: Signal<Arc<dyn Chart>>) -> impl IntoView {
+fn PaginatedTable(chart: Signal<Arc<Plot>>) -> impl IntoView {
     let requested_start = RwSignal::new(0usize);
     let len = Memo::new(move |_| chart.with(|c| c.data_table().len));
     // If the chart has become shorter, its last page is shown.

@@ -99,11 +99,6 @@ impl ChartAxis {
         BOTTOM_MARGIN_PX + self.caption().map_or(0.0, |_| CAPTION_HEIGHT_PX)
     }
 
-    /// The title as a table column header. It has no unit, because the cells include it.
-    pub(crate) fn column_header(&self) -> &str {
-        &self.title
-    }
-
     /// Extends a domain outward to whole tick steps. The number of steps depends on the plot's
     /// `height`.
     pub(crate) fn nice_domain(&self, domain: [f64; 2], height: f64) -> [f64; 2] {
@@ -137,16 +132,6 @@ const STACKED_NAME_HEIGHT_PX: f64 = 15.0;
 /// In a low row, the name gets less height, so that the data remains visible.
 const MAX_NAME_HEIGHT_SHARE: f64 = 0.6;
 
-/// The layout of a chart with named rows above one value axis.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct RowLayout {
-    /// The plot area and its scales. `y` counts rows downwards: row `i` is between `i` and `i + 1`.
-    pub frame: PlotFrame,
-    /// The scene items for the axis, the grid and the row names.
-    pub items: Vec<SceneItem>,
-    pub data: RowDataArea,
-}
-
 /// The part of each row that is left for its data.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct RowDataArea {
@@ -171,21 +156,20 @@ impl RowDataArea {
 }
 
 /// Lays out named rows. The names are beside the plot if they fit and `allow_names_beside` is set,
-/// otherwise above each row. `right_margin` is the width to leave free on the right.
+/// otherwise above each row. `y` counts rows downwards: row `i` is between `i` and `i + 1`.
 pub(crate) fn layout_rows(
     size: ChartSize,
     x: &ChartAxis,
     x_domain: [f64; 2],
     names: &[&str],
-    right_margin: f64,
     allow_names_beside: bool,
     measure: MeasureText<'_>,
-) -> RowLayout {
+) -> (PlotFrame, Vec<SceneItem>) {
     let widest = names.iter().map(|name| measure(name, TextSize::Normal)).fold(0.0, f64::max);
     let stacked = !allow_names_beside || widest + 16.0 > size.width * MAX_NAME_WIDTH_SHARE;
     let left = if stacked { STACKED_LEFT_MARGIN_PX } else { (widest + 14.0).ceil() };
     let bottom = (size.height - x.bottom_margin_px()).max(TOP_MARGIN_PX + 1.0);
-    let width = (size.width - left - RIGHT_MARGIN_PX - right_margin).max(1.0);
+    let width = (size.width - left - RIGHT_MARGIN_PX).max(1.0);
     let plot = Rect::new(left, TOP_MARGIN_PX, width, bottom - TOP_MARGIN_PX);
     let row_count = names.len().max(1) as f64;
     let frame = PlotFrame {
@@ -199,7 +183,7 @@ pub(crate) fn layout_rows(
     let upright = |px| [PixelPoint::new(px, plot.y), PixelPoint::new(px, plot.bottom())];
     draw_grid_lines(&mut items, ticks.into_iter().map(upright).collect());
 
-    let separator_ends = [if stacked { plot.x } else { 0.0 }, plot.right() + right_margin];
+    let separator_ends = [if stacked { plot.x } else { 0.0 }, plot.right()];
     let separator =
         |row: usize| separator_ends.map(|x| PixelPoint::new(x, frame.y.to_px(row as f64)));
     draw_grid_lines(&mut items, (1..names.len()).map(separator).collect());
@@ -215,7 +199,7 @@ pub(crate) fn layout_rows(
         items.push(SceneItem::Text(label));
     }
 
-    RowLayout { frame, items, data: RowDataArea::from_frame(&frame) }
+    (frame, items)
 }
 
 fn name_above_row(name: &str, plot: Rect, row_top: f64, measure: MeasureText<'_>) -> TextLabel {
@@ -290,7 +274,7 @@ pub(crate) fn cursor_line(frame: &PlotFrame, value: f64) -> Option<SceneItem> {
 
 /// Draws a small label with a background. Its top centre is at `position`, unless it has to be
 /// moved to stay inside the chart.
-pub(crate) fn draw_label_badge(
+fn draw_label_badge(
     position: PixelPoint,
     label: &str,
     size: ChartSize,
@@ -331,6 +315,16 @@ pub(crate) struct PlotMargins {
 }
 
 impl PlotMargins {
+    /// Those that satisfy both.
+    pub fn max(self, other: PlotMargins) -> PlotMargins {
+        PlotMargins {
+            min_left: self.min_left.max(other.min_left),
+            right: self.right.max(other.right),
+            caption: self.caption.max(other.caption),
+            track: self.track.max(other.track),
+        }
+    }
+
     fn top_px(self, y: &ChartAxis) -> f64 {
         y.top_margin_px().max(TOP_MARGIN_PX + self.caption)
     }
@@ -513,25 +507,12 @@ mod tests {
     fn a_narrow_screen_puts_names_above_their_rows() {
         let x = ChartAxis::log("latency", AxisQuantity::Micros);
         let names = ["get", "blob delete of a long name"];
-        let wide = layout_rows(
-            ChartSize::new(900.0, 300.0),
-            &x,
-            [1.0, 10.0],
-            &names,
-            0.0,
-            true,
-            &estimate_text_width,
-        );
-        let narrow = layout_rows(
-            ChartSize::new(300.0, 300.0),
-            &x,
-            [1.0, 10.0],
-            &names,
-            0.0,
-            true,
-            &estimate_text_width,
-        );
-        assert!(wide.data.middle == 0.5 && narrow.data.middle > 0.5 && narrow.frame.plot.x < 20.0);
+        let [wide, narrow] = [900.0, 300.0].map(|width| {
+            let size = ChartSize::new(width, 300.0);
+            layout_rows(size, &x, [1.0, 10.0], &names, true, &estimate_text_width).0
+        });
+        let middle_of = |frame| RowDataArea::from_frame(frame).middle;
+        assert!(middle_of(&wide) == 0.5 && middle_of(&narrow) > 0.5 && narrow.plot.x < 20.0);
     }
 
     #[test]

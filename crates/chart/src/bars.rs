@@ -1,12 +1,9 @@
 //! Horizontal bars in named rows, each with its value at its end.
 
 use crate::color::{ColorName, Fill};
-use crate::figure::{Chart, ChartTable, DrawnChart};
-use crate::scene::{
-    ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, TextLabel, TextSize,
-};
+use crate::plot::{Canvas, Layer, Plot};
+use crate::scene::{PixelPoint, Rect, SceneItem, TextLabel, TextSize};
 use crate::truncation::{drop_common_start, truncate_to_width};
-use crate::viewport::{CursorNavigation, Viewport};
 
 /// In a high chart, rows and bars grow up to this factor.
 const MAX_GROWTH: f64 = 2.0;
@@ -109,23 +106,24 @@ impl BarChart {
     }
 }
 
-impl CursorNavigation for BarChart {}
+impl From<BarChart> for Plot {
+    fn from(chart: BarChart) -> Plot {
+        let rows = chart.named_bars().map(|(name, bar)| vec![name, bar.text.clone()]).collect();
+        let mut plot = Plot::diagram(&chart.title, &["name", "value"], rows);
+        plot.size_limits.max_height =
+            Some(MAX_GROWTH * chart.rows.len() as f64 * chart.roomy_row_height());
+        plot.with_layers([chart])
+    }
+}
 
-impl Chart for BarChart {
-    fn title(&self) -> &str {
-        &self.title
+impl Layer for BarChart {
+    fn describe(&self) -> String {
+        Vec::from_iter(self.named_bars().map(|(name, bar)| format!("{name}: {}.", bar.text)))
+            .join(" ")
     }
 
-    fn max_height(&self) -> Option<f64> {
-        Some(MAX_GROWTH * self.rows.len() as f64 * self.roomy_row_height())
-    }
-
-    fn summary_text(&self) -> String {
-        let values = self.named_bars().map(|(name, bar)| format!(" {name}: {}.", bar.text));
-        format!("{}.{}", self.title, String::from_iter(values))
-    }
-
-    fn draw(&self, _: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
+    fn draw(&self, canvas: &mut Canvas) {
+        let Canvas { size, measure, .. } = *canvas;
         let widest = |names: &[&str]| {
             names.iter().map(|name| measure(name, TextSize::Normal)).fold(0.0, f64::max)
         };
@@ -149,13 +147,11 @@ impl Chart for BarChart {
         let thickness = growth * least_thickness;
         let pitch = growth * BAR_PITCH_PX;
 
-        let mut scene = Scene::new(size);
-
         for (index, row) in self.rows.iter().enumerate() {
             let middle = row_height * (index as f64 + 0.5);
             let name = truncate_to_width(names[index], TextSize::Normal, name_width, measure);
             let start = PixelPoint::new(0.0, middle);
-            scene.items.push(SceneItem::Text(TextLabel::starting_at(
+            canvas.margins.push(SceneItem::Text(TextLabel::starting_at(
                 start,
                 name,
                 TextSize::Normal,
@@ -168,9 +164,14 @@ impl Chart for BarChart {
                 } else {
                     0.0
                 };
-                scene.items.push(bar.draw(Rect::new(left, y - thickness / 2.0, length, thickness)));
+                canvas.margins.push(bar.draw(Rect::new(
+                    left,
+                    y - thickness / 2.0,
+                    length,
+                    thickness,
+                )));
                 let end = PixelPoint::new(left + length + GAP_PX, y);
-                scene.items.push(SceneItem::Text(TextLabel::starting_at(
+                canvas.margins.push(SceneItem::Text(TextLabel::starting_at(
                     end,
                     bar.text.clone(),
                     TextSize::Small,
@@ -178,22 +179,14 @@ impl Chart for BarChart {
                 )));
             }
         }
-        DrawnChart::without_plot(scene)
-    }
-
-    fn data_table(&self) -> ChartTable<'_> {
-        let rows =
-            Vec::from_iter(self.named_bars().map(|(name, bar)| vec![name, bar.text.clone()]));
-        ChartTable::new(vec!["name".into(), "value".into()], rows.len(), move |row| {
-            rows[row].clone()
-        })
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scene::estimate_text_width;
+    use crate::scene::{ChartSize, estimate_text_width};
+    use crate::viewport::Viewport;
 
     #[test]
     fn bars_start_at_zero_and_their_labels_fit() {
@@ -206,7 +199,7 @@ mod tests {
         let rows = [("a", 3_000.0), (&*"long".repeat(30), 1_000.0), ("none", f64::NAN)].map(row);
         let chart = BarChart { title: "Bars".into(), rows: rows.into() };
         let size = ChartSize::new(300.0, chart.height());
-        let scene = chart.draw(&Viewport::default(), size, &estimate_text_width).scene;
+        let scene = Plot::from(chart).draw(&Viewport::default(), size, &estimate_text_width).scene;
         let lengths = Vec::from_iter(scene.items.iter().filter_map(|item| match item {
             SceneItem::Rects { rects, .. } => Some(rects[0].w),
             _ => None,
@@ -231,7 +224,8 @@ mod tests {
             title: "Bars".into(),
             rows: vec![BarRow { name: "a".into(), bars: vec![bar] }; 4],
         };
-        for height in [chart.height(), 200.0, chart.max_height().unwrap()] {
+        let (least, chart) = (chart.height(), Plot::from(chart));
+        for height in [least, 200.0, chart.max_height().unwrap()] {
             let scene = chart
                 .draw(&Viewport::default(), ChartSize::new(300.0, height), &estimate_text_width)
                 .scene;

@@ -1,8 +1,8 @@
 //! What explains a chart in a picture that is shown outside the page.
 
 use crate::color::{ColorName, Fill};
-use crate::figure::Chart;
 use crate::legend::{LegendEntry, LegendSymbol};
+use crate::plot::Plot;
 use crate::scene::{
     MarkerShape, MeasureText, PixelPoint, Scene, SceneItem, Stroke, TextAnchor, TextBaseline,
     TextLabel, TextSize,
@@ -26,7 +26,7 @@ pub struct Caption {
 
 impl Caption {
     /// `keys` and `note` are those that the page shows beside the chart.
-    pub fn new(chart: &dyn Chart, view: &Viewport, keys: &[LegendEntry], note: &str) -> Caption {
+    pub fn new(chart: &Plot, view: &Viewport, keys: &[LegendEntry], note: &str) -> Caption {
         let mut legend = if chart.has_direct_labels() { Vec::new() } else { chart.legend() };
         legend.retain(|entry| entry.series.is_none_or(|series| view.is_series_visible(series)));
         legend.extend_from_slice(keys);

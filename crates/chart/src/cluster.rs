@@ -9,10 +9,9 @@ mod text;
 use self::drawing::Drawing;
 use self::layout::Layout;
 use crate::color::ColorName;
-use crate::figure::{Chart, ChartTable, DrawnChart};
 use crate::number::AxisQuantity;
-use crate::scene::{ChartSize, MarkerShape, MeasureText, Rect};
-use crate::viewport::{CursorNavigation, Viewport};
+use crate::plot::{Canvas, Layer, Plot};
+use crate::scene::{ChartSize, MarkerShape, Rect};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum NodeRole {
@@ -242,41 +241,12 @@ fn format_rate(per_s: f64) -> String {
     AxisQuantity::PerSecond.format_value(per_s)
 }
 
-impl CursorNavigation for ClusterChart {}
-
-impl Chart for ClusterChart {
-    fn title(&self) -> &str {
-        &self.title
-    }
-
-    fn summary_text(&self) -> String {
-        let heading = self.heading.clone().unwrap_or_default();
-        let start = [&self.title, &heading.note, &self.alert];
-        let start = Vec::from_iter(start.into_iter().filter(|it| !it.is_empty()).cloned());
-        let nodes = self.nodes.iter().map(|node| self.describe_node(node));
-        let sentences = [start.join(", ") + ".", heading.caption].into_iter().chain(nodes);
-        Vec::from_iter(sentences.filter(|sentence| !sentence.is_empty())).join(" ")
-    }
-
-    fn max_height(&self) -> Option<f64> {
-        Some(self.height())
-    }
-
-    fn static_width(&self) -> Option<f64> {
-        const COLUMN_WIDTH: f64 = 116.0;
-        Some(COLUMN_WIDTH * self.nodes.len().max(3) as f64)
-    }
-
-    fn draw(&self, _: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        DrawnChart::without_plot(Drawing::new(self, size, measure).finish())
-    }
-
-    fn data_table(&self) -> ChartTable<'_> {
-        let headers = ["node", "role", "clients", "reads p50, ms", "in progress", "share"];
-        ChartTable::new(headers.map(Into::into).into(), self.nodes.len(), |row| {
-            let node = &self.nodes[row];
+impl From<ClusterChart> for Plot {
+    fn from(chart: ClusterChart) -> Plot {
+        const COLUMN_WIDTH_PX: f64 = 116.0;
+        let row = |node: &ClusterNode| {
             let reads = match node.reads {
-                NodeReads::MedianUs(us) => (self.format_ms)(us),
+                NodeReads::MedianUs(us) => (chart.format_ms)(us),
                 NodeReads::Unknown | NodeReads::TooFew | NodeReads::None => String::new(),
             };
             vec![
@@ -284,10 +254,30 @@ impl Chart for ClusterChart {
                 node.role.label().into(),
                 node.clients.map(|count| count.to_string()).unwrap_or_default(),
                 reads,
-                node.in_progress.map(|it| self.format_in_progress(it)).unwrap_or_default(),
+                node.in_progress.map(|it| chart.format_in_progress(it)).unwrap_or_default(),
                 format_share(node.share),
             ]
-        })
+        };
+        let headers = ["node", "role", "clients", "reads p50, ms", "in progress", "share"];
+        let mut plot = Plot::diagram(&chart.title, &headers, chart.nodes.iter().map(row).collect());
+        let note = chart.heading.as_ref().map_or("", |heading| &heading.note);
+        let start = [&chart.title, note, &chart.alert].into_iter().filter(|it| !it.is_empty());
+        plot.introduction = Vec::from_iter(start).join(", ") + ".";
+        plot.size_limits.max_height = Some(chart.height());
+        plot.size_limits.static_width = Some(COLUMN_WIDTH_PX * chart.nodes.len().max(3) as f64);
+        plot.with_layers([chart])
+    }
+}
+
+impl Layer for ClusterChart {
+    fn describe(&self) -> String {
+        let caption = self.heading.iter().map(|heading| heading.caption.clone());
+        let sentences = caption.chain(self.nodes.iter().map(|node| self.describe_node(node)));
+        Vec::from_iter(sentences.filter(|sentence| !sentence.is_empty())).join(" ")
+    }
+
+    fn draw(&self, canvas: &mut Canvas) {
+        canvas.margins.extend(Drawing::new(self, canvas.size, canvas.measure).finish().items);
     }
 }
 

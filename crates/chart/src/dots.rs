@@ -3,15 +3,14 @@
 
 use crate::axis::{self, ChartAxis, PlotMargins};
 use crate::color::{ColorName, Fill};
-use crate::figure::{Chart, ChartTable, DrawnChart};
 use crate::number::AxisQuantity;
+use crate::plot::{Canvas, Layer, Plot};
 use crate::scale::{PlotFrame, ScaleKind, sanitize_domain};
 use crate::scene::{
-    ChartSize, MarkerShape, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor,
+    ChartSize, MarkerShape, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor,
     TextBaseline, TextLabel, TextSize,
 };
 use crate::truncation::{drop_common_start, truncate_to_width};
-use crate::viewport::{CursorNavigation, Viewport};
 
 const MAX_DOT_PITCH_PX: f64 = 10.5;
 /// Closer dots overlap.
@@ -221,21 +220,26 @@ fn draw_link(from: Rect, to: Rect) -> SceneItem {
     }
 }
 
-impl CursorNavigation for DotChart {}
-
-impl Chart for DotChart {
-    fn title(&self) -> &str {
-        &self.title
-    }
-
-    fn summary_text(&self) -> String {
-        let groups = self.groups().map(|(column, group)| {
-            format!(" {}, {}: {}.", column.name, group.label, self.describe_range(group))
+impl From<DotChart> for Plot {
+    fn from(chart: DotChart) -> Plot {
+        let rows = chart.groups().map(|(column, group)| {
+            vec![column.name.clone(), group.label.clone(), chart.describe_range(group)]
         });
-        format!("{}.{}", self.title, String::from_iter(groups))
+        let headers = ["run", "clients", &chart.y_axis.title];
+        Plot::diagram(&chart.title, &headers, rows.collect()).with_layers([chart])
+    }
+}
+
+impl Layer for DotChart {
+    fn describe(&self) -> String {
+        let groups = self.groups().map(|(column, group)| {
+            format!("{}, {}: {}.", column.name, group.label, self.describe_range(group))
+        });
+        Vec::from_iter(groups).join(" ")
     }
 
-    fn draw(&self, _: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
+    fn draw(&self, canvas: &mut Canvas) {
+        let Canvas { size, measure, .. } = *canvas;
         let (frame, mut items) = self.draw_axes(size, measure);
         let areas = self.draw_dots(&frame, &mut items);
         // If one of two columns has a single group, that has the clients of all the other's.
@@ -248,15 +252,7 @@ impl Chart for DotChart {
         }
         self.draw_group_labels(&areas.concat(), frame.plot, measure, &mut items);
         self.draw_names(&frame, size, measure, &mut items);
-        DrawnChart::without_plot(Scene { items, ..Scene::new(size) })
-    }
-
-    fn data_table(&self) -> ChartTable<'_> {
-        let rows = Vec::from_iter(self.groups().map(|(column, group)| {
-            vec![column.name.clone(), group.label.clone(), self.describe_range(group)]
-        }));
-        let headers = vec!["run".into(), "clients".into(), self.y_axis.title.clone()];
-        ChartTable::new(headers, rows.len(), move |row| rows[row].clone())
+        canvas.margins.extend(items);
     }
 }
 
@@ -264,6 +260,7 @@ impl Chart for DotChart {
 mod tests {
     use super::*;
     use crate::scene::estimate_text_width;
+    use crate::viewport::Viewport;
 
     #[test]
     fn a_thousand_clients_in_five_groups_have_their_dots_and_labels_that_do_not_touch() {
@@ -288,7 +285,7 @@ mod tests {
                 column("sticky", vec![group(1_000, 400.0)]),
             ],
         };
-        let scene = chart
+        let scene = Plot::from(chart)
             .draw(&Viewport::default(), ChartSize::new(340.0, 172.0), &estimate_text_width)
             .scene;
         let dots = scene.items.iter().map(|item| {

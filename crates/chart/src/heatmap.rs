@@ -7,7 +7,7 @@ use crate::color::{ColorName, Fill};
 use crate::figure::{ChartError, check_length};
 use crate::legend::{LegendEntry, LegendSymbol};
 use crate::number::AxisQuantity;
-use crate::plot::{Canvas, Layer, Plot, Stops};
+use crate::plot::{Canvas, LabelledValues, Layer, Plot, Stops};
 use crate::scale::{PlotFrame, ScaleKind};
 use crate::scene::{
     ChartSize, DashPattern, MeasureText, PixelPoint, Raster, Rect, SceneItem, Stroke, TextAnchor,
@@ -225,7 +225,7 @@ impl Layer for Heatmap {
         canvas.background.extend(self.visible_cells_image(canvas.frame));
     }
 
-    fn values_at(&self, cursor: ChartCursor) -> Vec<(String, String)> {
+    fn values_at(&self, cursor: ChartCursor) -> LabelledValues {
         let Some(GridCell { column, bin }) = self.grid.cell_at(cursor) else { return Vec::new() };
         let (counts, format) = (self.column_counts(column), |count: u64| {
             AxisQuantity::Count.format_value(count as f64)
@@ -236,7 +236,7 @@ impl Layer for Heatmap {
         of_cell.into_iter().chain([("all requests".into(), format(total_count(counts)))]).collect()
     }
 
-    fn cells_at(&self, x: f64) -> Vec<(String, String)> {
+    fn cells_at(&self, x: f64) -> LabelledValues {
         let counts = self.column_counts(self.grid.column_at(x));
         let occupied = occupied_bin_range(counts, counts.len());
         let fullest = occupied.and_then(|_| (0..counts.len()).max_by_key(|bin| counts[*bin]));
@@ -330,7 +330,7 @@ impl Layer for LineLayer {
         }
     }
 
-    fn values_at(&self, cursor: ChartCursor) -> Vec<(String, String)> {
+    fn values_at(&self, cursor: ChartCursor) -> LabelledValues {
         let column = self.grid.column_at(cursor.x);
         let times = self.grid.column_start(column)..self.grid.column_start(column + 1);
         let point = self.line.points.iter().find(|[x, _]| times.contains(x));
@@ -429,7 +429,6 @@ impl HeatmapGrid {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::figure::Chart;
     use crate::scene::estimate_text_width;
     use crate::viewport::{CursorNavigation, Viewport};
 

@@ -8,7 +8,7 @@ use crate::color::{ColorName, Fill};
 use crate::figure::{ChartError, check_ascending, check_length};
 use crate::legend::{LegendEntry, LegendSymbol};
 use crate::number::AxisQuantity;
-use crate::plot::{Canvas, Layer, Plot, Stops};
+use crate::plot::{Canvas, LabelledValues, Layer, Plot, Stops};
 use crate::scale::ScaleKind;
 use crate::scene::{DashPattern, Rect, SceneItem, Stroke};
 use crate::viewport::ChartCursor;
@@ -181,7 +181,7 @@ impl Layer for BinLayer {
     }
 
     /// A count, or a fraction with its count: `12.5 % (40)`.
-    fn values_at(&self, cursor: ChartCursor) -> Vec<(String, String)> {
+    fn values_at(&self, cursor: ChartCursor) -> LabelledValues {
         let bin = self.bins.index_at(cursor.x);
         let count = AxisQuantity::Count.format_value(self.series.counts[bin] as f64);
         let value = match self.height {
@@ -209,7 +209,6 @@ impl Layer for BinLayer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::figure::Chart;
     use crate::readout::CursorReadout;
     use crate::scene::{ChartSize, estimate_text_width};
     use crate::viewport::{CursorNavigation, Viewport};

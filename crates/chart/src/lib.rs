@@ -29,7 +29,6 @@ pub mod line_decorations;
 pub mod number;
 pub mod percentile;
 pub mod plot;
-pub mod range_chart;
 pub mod range_panel;
 pub mod readout;
 pub mod scale;

@@ -4,38 +4,28 @@ pub(crate) mod drawing;
 mod lanes;
 mod series;
 
-use std::ops::Range;
 use std::sync::Arc;
 
-use self::drawing::NeutralBand;
-use self::series::PlottedSeries;
+use self::drawing::{Lines, NeutralBand};
+use self::series::{PlottedSeries, SeriesLayer};
 use crate::annotations::TimeAnnotations;
-use crate::axis::{self, ChartAxis, PlotMargins};
+use crate::axis::ChartAxis;
 use crate::color::ColorName;
-use crate::cursor::{nearest_index, step_cursor_through};
-use crate::event_track::EventTrack;
-use crate::figure::{Chart, ChartError, ChartTable, DrawnChart, check_ascending, check_length};
-use crate::legend::{LegendEntry, LegendSymbol};
-use crate::number::format_change;
-use crate::readout::{CursorReadout, ReadoutValue};
-use crate::scale::{PlotFrame, ScaleKind, sanitize_domain};
-use crate::scene::{ChartSize, DashPattern, MeasureText, Scene};
-use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
-use crate::y_domain::ValueExtent;
+use crate::figure::{ChartError, check_ascending, check_length};
+use crate::plot::{Layout, Plot, Points, Stops, YDomain};
+use crate::scale::ScaleKind;
 
 pub use self::drawing::Level;
-pub use self::lanes::{Lane, LaneChart};
+pub use self::lanes::{Lane, lane_plot};
 pub use self::series::{LineKind, LineSeries, SeriesStyle};
 
-/// A chart of values over time.
+/// Values over time, from which a [`Plot`] is made.
 #[derive(Clone, Debug)]
 pub struct LineChart {
     title: String,
     x_axis: ChartAxis,
     y_axis: ChartAxis,
-    x: Arc<[f64]>,
-    /// The start and the end of the period around each value of `x`. Empty if they are points.
-    periods: Vec<[f64; 2]>,
+    points: Points,
     series: Vec<PlottedSeries>,
     annotations: TimeAnnotations,
     y_from_zero: bool,
@@ -43,12 +33,10 @@ pub struct LineChart {
     x_start: Option<f64>,
     /// End of the x axis, if it is after the last value.
     x_end: Option<f64>,
-    /// Ascending indices into `x` at which the lines are interrupted.
+    /// Ascending indices of the points at which the lines are interrupted.
     breaks: Vec<usize>,
     /// Whether intervals are drawn as error bars at each value, instead of a band along the line.
     has_error_bars: bool,
-    /// A name for each position on the x axis. If empty, its value is shown.
-    x_labels: Vec<String>,
     /// Values that the y axis includes besides those of the series.
     y_extent: Option<[f64; 2]>,
     level: Option<Level>,
@@ -70,8 +58,7 @@ impl LineChart {
             title: title.to_owned(),
             x_axis,
             y_axis,
-            x,
-            periods: Vec::new(),
+            points: Points { x, periods: Vec::new(), labels: Vec::new() },
             series: Vec::new(),
             annotations: TimeAnnotations::default(),
             y_from_zero: false,
@@ -79,7 +66,6 @@ impl LineChart {
             x_end: None,
             breaks: Vec::new(),
             has_error_bars: false,
-            x_labels: Vec::new(),
             y_extent: None,
             level: None,
             neutral_band: None,
@@ -95,7 +81,9 @@ impl LineChart {
         periods: Vec<[f64; 2]>,
     ) -> Result<Self, ChartError> {
         let middles = periods.iter().map(|[start, end]| start.midpoint(*end)).collect();
-        Ok(Self { periods, ..Self::new(title, x_axis, y_axis, middles)? })
+        let mut chart = Self::new(title, x_axis, y_axis, middles)?;
+        chart.points.periods = periods;
+        Ok(chart)
     }
 
     /// Adds a series with a solid line.
@@ -115,9 +103,9 @@ impl LineChart {
         series: LineSeries,
         style: SeriesStyle,
     ) -> Result<Self, ChartError> {
-        check_length(&series.label, series.y.len(), self.x.len())?;
+        check_length(&series.label, series.y.len(), self.points.x.len())?;
         for edge in series.band.iter().flatten() {
-            check_length(&format!("{} (band)", series.label), edge.len(), self.x.len())?;
+            check_length(&format!("{} (band)", series.label), edge.len(), self.points.x.len())?;
         }
         self.series.push(PlottedSeries::new(series, style, self.series.len()));
         Ok(self)
@@ -182,56 +170,11 @@ impl LineChart {
         Self { shows_change, ..self }
     }
 
-    pub(crate) fn x_axis(&self) -> &ChartAxis {
-        &self.x_axis
-    }
-
-    pub(crate) fn y_axis(&self) -> &ChartAxis {
-        &self.y_axis
-    }
-
-    pub(crate) fn periods(&self) -> &[[f64; 2]] {
-        &self.periods
-    }
-
-    /// The indices of the points in a range, or of the periods that overlap it. `None` if there are
-    /// none.
-    pub(crate) fn indices_in(&self, [from, to]: [f64; 2]) -> Option<Range<usize>> {
-        let indices = if self.periods.is_empty() {
-            self.x.partition_point(|x| *x < from)..self.x.partition_point(|x| *x <= to)
-        } else {
-            let first = self.periods.partition_point(|[_, end]| *end <= from);
-            first..self.periods.partition_point(|[start, _]| *start < to)
-        };
-        (!indices.is_empty()).then_some(indices)
-    }
-
-    /// The visible position that is nearest to the cursor.
-    pub(crate) fn index_at_cursor(&self, view: &Viewport) -> Option<usize> {
-        let x = view.cursor?.x;
-        let [from, to] = view.visible_domain(self.x_domain());
-        // After a pan by keyboard, rounding may leave the cursor's point just outside.
-        let visible = self.indices_in([from.min(x), to.max(x)])?;
-        Some(visible.start + nearest_index(&self.x[visible], x)?)
-    }
-
-    /// The rows and labels of the events in a range.
-    pub(crate) fn events_between(
-        &self,
-        [from, to]: [f64; 2],
-    ) -> impl Iterator<Item = ReadoutValue> {
-        self.annotations.between(from, to).map(|event| ReadoutValue {
-            series: None,
-            label: event.row.into(),
-            value: event.label.clone(),
-        })
-    }
-
     fn named_series(&self) -> impl Iterator<Item = &LineSeries> {
         self.series.iter().filter(|series| series.is_named()).map(|series| &series.data)
     }
 
-    /// Interrupts the lines at these ascending indices into `x`, because the values on either side
+    /// Interrupts the lines at the points with these ascending indices, because the values on either side
     /// are not comparable.
     pub fn with_breaks(mut self, break_indices: Vec<usize>) -> Self {
         self.breaks = break_indices;
@@ -246,47 +189,31 @@ impl LineChart {
 
     /// Names the positions on the x axis.
     pub fn with_x_labels(mut self, names: Vec<String>) -> Result<Self, ChartError> {
-        check_length("names", names.len(), self.x.len())?;
-        self.x_labels = names;
+        check_length("names", names.len(), self.points.x.len())?;
+        self.points.labels = names;
         Ok(self)
     }
 
-    /// The label of the n-th position on the x axis.
-    fn x_label(&self, n: usize) -> String {
-        match (self.x_labels.get(n), self.periods.get(n)) {
-            (Some(label), _) => label.clone(),
-            (None, Some(period)) => self.x_axis.format_range(*period),
-            (None, None) => self.x_axis.format_value(self.x[n]),
-        }
+    /// More lines get a legend.
+    fn names_its_lines(&self) -> bool {
+        const MAX_LABELLED_LINES: usize = 4;
+        self.named_series().count() <= MAX_LABELLED_LINES
     }
 
-    /// From the start of the first period or value to the end of the last.
-    fn x_extent(&self) -> Option<[f64; 2]> {
-        Some(self.extend_to_periods([*self.x.first()?, *self.x.last()?]))
-    }
-
-    /// The range whose events belong to the n-th value. That of a point reaches to the next one.
-    fn range_of_events(&self, n: usize) -> [f64; 2] {
-        let next = self.x.get(n + 1).copied().unwrap_or(f64::INFINITY);
-        self.periods.get(n).copied().unwrap_or([self.x[n], next])
-    }
-
-    fn visible_series<'a>(
-        &'a self,
-        view: &'a Viewport,
-    ) -> impl Iterator<Item = (usize, &'a PlottedSeries)> {
-        self.series.iter().enumerate().filter(|(i, _)| view.is_series_visible(*i))
-    }
-
-    fn y_domain(&self, view: &Viewport, x_domain: [f64; 2], height: f64) -> [f64; 2] {
-        let always_shown = self.y_extent.or(self.level.as_ref().map(|level| [level.value; 2]));
-        let mut extent = ValueExtent::new(&self.y_axis, always_shown);
-        for (_, PlottedSeries { data, .. }) in self.visible_series(view) {
-            for y in std::iter::once(&data.y).chain(data.band.iter().flatten()) {
-                extent.include_line(&self.x, y, x_domain);
+    /// A plot that has no layers yet.
+    fn empty_plot(&self, layout: Layout) -> Plot {
+        let extent = self.points.extent();
+        let x_domain = match extent {
+            Some([first, last]) => {
+                [self.x_start.unwrap_or(first).min(first), self.x_end.unwrap_or(last).max(last)]
             }
-        }
-        extent.to_domain(self.y_from_zero, height)
+            None => [self.x_start.unwrap_or(0.0), self.x_end.unwrap_or(1.0)],
+        };
+        let stops = Stops::Points(self.points.clone());
+        let mut plot = Plot::with_layout(&self.title, self.x_axis.clone(), x_domain, layout, stops);
+        let [from, to] = extent.unwrap_or_default().map(|x| self.x_axis.format_value(x));
+        plot.introduction = format!("{}, from {from} to {to}.", self.title);
+        plot.with_annotations(self.annotations.clone())
     }
 
     /// A chart whose series each have their own positions, which are connected in the given order.
@@ -304,7 +231,7 @@ impl LineChart {
         let mut chart = LineChart::new(title, x_axis, y_axis, x.as_slice().into())?
             .with_y_from_zero(true)
             .with_error_bars();
-        chart.x_labels = vec![String::new(); x.len()];
+        chart.points.labels = vec![String::new(); x.len()];
         for curve in curves {
             chart.add_curve(curve);
         }
@@ -316,17 +243,17 @@ impl LineChart {
 
     /// The chart must have all of the curve's positions. At its other positions, the series is NaN.
     fn add_curve(&mut self, Curve { label, color, is_dashed, points }: Curve) {
-        let mut y = vec![f64::NAN; self.x.len()];
+        let mut y = vec![f64::NAN; self.points.x.len()];
         let mut low = y.clone();
         let mut high = y.clone();
         let mut path = Vec::new();
         for point in points {
-            let index = self.x.partition_point(|x| *x < point.x);
+            let index = self.points.x.partition_point(|x| *x < point.x);
             let [range_low, range_high] = point.range.unwrap_or([f64::NAN; 2]);
             y[index] = point.y;
             low[index] = range_low;
             high[index] = range_high;
-            self.x_labels[index] = point.label;
+            self.points.labels[index] = point.label;
             path.push(index);
         }
 
@@ -340,140 +267,17 @@ impl LineChart {
     }
 }
 
-impl CursorNavigation for LineChart {
-    fn x_domain(&self) -> [f64; 2] {
-        let domain = match self.x_extent() {
-            Some([first, last]) => {
-                [self.x_start.unwrap_or(first).min(first), self.x_end.unwrap_or(last).max(last)]
-            }
-            None => [self.x_start.unwrap_or(0.0), self.x_end.unwrap_or(1.0)],
-        };
-        sanitize_domain(self.x_axis.kind, domain)
-    }
-
-    fn step_cursor(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        step: CursorStep,
-    ) -> Option<ChartCursor> {
-        step_cursor_through(&self.x, view, frame, step)
-    }
-
-    fn extend_to_periods(&self, [from, to]: [f64; 2]) -> [f64; 2] {
-        let period_at = |x| self.periods.get(nearest_index(&self.x, x)?);
-        match (period_at(from), period_at(to)) {
-            (Some([start, _]), Some([_, end])) => [*start, *end],
-            _ => [from, to],
-        }
-    }
-}
-
-/// More lines get a legend.
-const MAX_LABELLED_LINES: usize = 4;
-
-impl Chart for LineChart {
-    fn title(&self) -> &str {
-        &self.title
-    }
-
-    fn summary_text(&self) -> String {
-        let [from, to] = self.x_extent().unwrap_or_default().map(|x| self.x_axis.format_value(x));
-        let series = String::from_iter(
-            self.named_series().map(|series| series.describe(self.y_axis.quantity)),
-        );
-        let annotations = self.annotations.describe(&self.x_axis);
-        format!("{}, from {from} to {to}.{series}{annotations}", self.title)
-    }
-
-    fn legend(&self) -> Vec<LegendEntry> {
-        let entry = |(index, series): (usize, &PlottedSeries)| LegendEntry {
-            label: series.data.label.clone(),
-            color: series.data.color,
-            symbol: if self.series.len() > 1 {
-                LegendSymbol::LineWithMarker(series.dash_pattern(), series.marker)
-            } else {
-                LegendSymbol::Line(DashPattern::Solid)
-            },
-            series: Some(index),
-        };
-        self.series.iter().enumerate().filter(|(_, series)| series.is_named()).map(entry).collect()
-    }
-
-    fn has_direct_labels(&self) -> bool {
-        self.named_series().count() <= MAX_LABELLED_LINES
-    }
-
-    /// The index of the position on the x axis.
-    fn item_index_at_cursor(&self, view: &Viewport, _: &PlotFrame) -> Option<usize> {
-        self.index_at_cursor(view)
-    }
-
-    fn extra_height(&self) -> f64 {
-        EventTrack::new(&self.annotations).height()
-    }
-
-    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        self.draw_within(view, size, PlotMargins::default(), measure)
-    }
-
-    fn draw_overlay(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        size: ChartSize,
-        _: MeasureText<'_>,
-    ) -> Scene {
-        let mut scene = Scene::new(size);
-        axis::draw_selection(view, frame, &mut scene.items);
-        let Some(i) = self.index_at_cursor(view) else {
-            return scene;
-        };
-        scene.items.extend(axis::cursor_line(frame, self.x[i]));
-        scene.items.extend(self.cursor_markers(view, i, frame));
-        scene
-    }
-
-    fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
-        let Some(i) = self.index_at_cursor(view) else {
-            return CursorReadout::default();
-        };
-        let mut values: Vec<ReadoutValue> = self
-            .visible_series(view)
-            .filter(|(_, s)| s.is_named() && s.has_position(i))
-            .map(|(n, s)| ReadoutValue {
-                series: Some(n),
-                label: s.data.label.clone(),
-                value: s.data.format_with_interval(i, self.y_axis.quantity),
-            })
-            .collect();
-        if self.shows_change
-            && let [before, after] = &self.series[..]
-        {
-            let value = format_change(before.data.y[i], after.data.y[i]);
-            values.push(ReadoutValue { series: None, label: "change".into(), value });
-        }
-        values.extend(self.events_between(self.range_of_events(i)));
-        CursorReadout { position_label: self.x_label(i), values }
-    }
-
-    fn data_table(&self) -> ChartTable<'_> {
-        let mut headers = vec![self.x_axis.column_header().to_owned()];
-        for s in self.named_series() {
-            headers.push(s.label.clone());
-            if s.band.is_some() {
-                headers.extend([format!("{}, low", s.label), format!("{}, high", s.label)]);
-            }
-        }
-        let q = self.y_axis.quantity;
-        ChartTable::new(headers, self.x.len(), move |i| {
-            let mut row = vec![self.x_label(i)];
-            for s in self.named_series() {
-                row.push(q.format_value(s.y[i]));
-                row.extend(s.band.iter().flatten().map(|edge| q.format_value(edge[i])));
-            }
-            row
-        })
+impl From<LineChart> for Plot {
+    fn from(chart: LineChart) -> Plot {
+        let always_shown = chart.y_extent.or(chart.level.as_ref().map(|level| [level.value; 2]));
+        let y_domain = YDomain::Fitted { always_shown, from_zero: chart.y_from_zero };
+        let mut plot = chart.empty_plot(Layout::Values { y_axis: chart.y_axis.clone(), y_domain });
+        plot.names_series = chart.names_its_lines();
+        let chart = Arc::new(chart);
+        plot.with_layers(chart.level.clone())
+            .with_layers(chart.neutral_band.clone())
+            .with_layers(SeriesLayer::all(&chart, true))
+            .with_layers([Lines(chart.clone())])
     }
 }
 
@@ -500,13 +304,16 @@ pub struct CurvePoint {
 mod tests {
     use super::*;
     use crate::axis::ChartAxis;
-    use crate::figure::Chart;
     use crate::number::AxisQuantity;
     use crate::readout::CursorReadout;
     use crate::scene::{ChartSize, SceneItem, StrokeWidth, estimate_text_width};
-    use crate::viewport::CursorNavigation;
+    use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
-    fn three_series_chart(n: usize) -> LineChart {
+    fn three_series_chart(n: usize) -> Plot {
+        three_series(n).into()
+    }
+
+    fn three_series(n: usize) -> LineChart {
         let x: Arc<[f64]> = (0..n).map(|i| i as f64).collect();
         let time = ChartAxis::linear("time", AxisQuantity::Elapsed);
         let lat = ChartAxis::linear("latency", AxisQuantity::Micros);
@@ -525,7 +332,7 @@ mod tests {
 
     #[test]
     fn rejects_series_of_wrong_length() {
-        let e = three_series_chart(10).with_series_from_values("bump", [Some(1.0)]).unwrap_err();
+        let e = three_series(10).with_series_from_values("bump", [Some(1.0)]).unwrap_err();
         assert_eq!(
             e,
             ChartError::LengthMismatch { subject: "bump".into(), found: 1, expected: 10 }
@@ -561,7 +368,7 @@ mod tests {
         let series =
             LineSeries { label: "p50".into(), color: ColorName::for_series(0), y: edge(1.0), band };
         let c = LineChart::new("Trend", time, lat, x).unwrap().with_series(series).unwrap();
-        let f = c.with_breaks(vec![5, 12]).with_error_bars().draw(
+        let f = Plot::from(c.with_breaks(vec![5, 12]).with_error_bars()).draw(
             &Viewport::default(),
             default_size(),
             &estimate_text_width,
@@ -638,11 +445,9 @@ mod tests {
         let chart = three_series_chart(20);
         let index_at = |x, visible| {
             let cursor = Some(ChartCursor { x, y: None });
-            chart.index_at_cursor(&Viewport {
-                cursor,
-                x_range: Some(visible),
-                ..Viewport::default()
-            })
+            let view = Viewport { cursor, x_range: Some(visible), ..Viewport::default() };
+            let frame = chart.draw(&view, default_size(), &estimate_text_width).frame;
+            chart.item_index_at_cursor(&view, &frame)
         };
         assert_eq!(index_at(4.2, [4.1, 8.9]), Some(5));
         assert_eq!(index_at(8.8, [4.1, 8.9]), Some(8));
@@ -655,9 +460,11 @@ mod tests {
         let y_axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
         let periods = vec![[0.0, 10.0], [10.0, 20.0], [20.0, 24.0]];
         let chart = LineChart::over_periods("Rate", ChartAxis::time(0.0), y_axis, periods).unwrap();
-        assert_eq!(chart.x[..], [5.0, 15.0, 22.0]);
+        assert_eq!(chart.points.x[..], [5.0, 15.0, 22.0]);
+        let chart = Plot::from(chart);
         assert_eq!(chart.x_domain(), [0.0, 24.0]);
         assert_eq!(chart.extend_to_periods([15.0, 22.0]), [10.0, 24.0]);
-        assert!(chart.x_label(1).starts_with("10–20"), "{}", chart.x_label(1));
+        let row = chart.data_table().rows(1, 1).next().unwrap();
+        assert!(row[0].starts_with("10–20"), "{row:?}");
     }
 }

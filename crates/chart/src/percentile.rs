@@ -9,7 +9,7 @@ use crate::figure::{ChartError, check_ascending, check_length};
 use crate::legend::{LegendEntry, LegendSymbol};
 use crate::line_decorations::spaced_marker_positions;
 use crate::number::AxisQuantity;
-use crate::plot::{Canvas, Layer, Plot, Stops};
+use crate::plot::{Canvas, LabelledValues, Layer, Plot, Stops};
 use crate::scale::{PlotFrame, ScaleKind};
 use crate::scene::{DashPattern, MarkerShape, PixelPoint, SceneItem, Stroke};
 use crate::viewport::ChartCursor;
@@ -48,7 +48,7 @@ pub fn percentile_plot(
     let stops = Stops::Columns { positions, rows, label: Box::new(format_cursor_rank) };
     let layers =
         curves.into_iter().enumerate().map(|(index, curve)| CurveLayer { curve, index, quantity });
-    Ok(Plot::new(title, [x_axis, y_axis], [first, last], stops).with_layers(layers).with_key(key))
+    Ok(Plot::new(title, [x_axis, y_axis], [first, last], stops).with_layers(layers).with_keys(key))
 }
 
 /// The number of digits depends on the position on the axis: one more for each nine. A rank is
@@ -118,7 +118,7 @@ impl Layer for CurveLayer {
         });
     }
 
-    fn values_at(&self, cursor: ChartCursor) -> Vec<(String, String)> {
+    fn values_at(&self, cursor: ChartCursor) -> LabelledValues {
         vec![(self.curve.label.clone(), self.curve.format_at_rank(cursor.x, self.quantity))]
     }
 
@@ -260,7 +260,6 @@ pub fn max_reliable_rank(sample_count: u64, min_samples_above: u64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::figure::Chart;
     use crate::scene::{ChartSize, estimate_text_width};
     use crate::viewport::{CursorNavigation, CursorStep, Viewport};
 

@@ -1,90 +1,62 @@
-//! A plot with two axes and layers. A layer draws one series and knows its values. The plot has the
-//! layout, the cursor, the readout, the legend and the table.
+//! The one kind of chart: axes, and layers. A layer draws something and knows its values. The plot has
+//! the layout, the cursor, the readout, the legend and the table.
 
+mod items;
+mod layer;
+mod layout;
+mod points;
+mod range_details;
 mod stops;
 
+use self::layout::Space;
+use self::range_details::RangeDetails;
+use self::stops::Stop;
 use crate::annotations::TimeAnnotations;
 use crate::axis::{self, ChartAxis, PlotMargins};
 use crate::color::{ColorName, Fill};
 use crate::event_track::EventTrack;
-use crate::figure::{Chart, ChartTable, DrawnChart};
+use crate::figure::{ChartTable, DrawnChart};
 use crate::legend::LegendEntry;
 use crate::number::AxisQuantity;
 use crate::readout::{CursorReadout, ReadoutValue};
 use crate::scale::{PlotFrame, sanitize_domain};
 use crate::scene::{ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke};
+use crate::tooltip::Tooltip;
 use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
-use crate::y_domain::ValueExtent;
 
-pub(crate) use self::stops::{Item, Stops};
-
-/// What a layer is drawn into.
-pub(crate) struct Canvas<'a> {
-    pub frame: &'a PlotFrame,
-    pub view: &'a Viewport,
-    pub size: ChartSize,
-    pub measure: MeasureText<'a>,
-    /// Below the marks of all layers.
-    pub background: Vec<SceneItem>,
-    pub marks: Vec<SceneItem>,
-    /// They may be outside the plot.
-    pub margins: Vec<SceneItem>,
-}
-
-pub(crate) trait Layer: Send + Sync {
-    /// Its entry in the legend. If that names a series, which is the layer's index, it can be hidden.
-    fn legend_entry(&self) -> Option<LegendEntry> {
-        None
-    }
-
-    /// Adds the values that the y axis must show.
-    fn include_in(&self, _extent: &mut ValueExtent, _x_domain: [f64; 2]) {}
-
-    fn draw(&self, canvas: &mut Canvas);
-
-    /// Labels and values.
-    fn values_at(&self, _cursor: ChartCursor) -> Vec<(String, String)> {
-        Vec::new()
-    }
-
-    /// Its cells in the table's row for `x`, each with the header of its column.
-    fn cells_at(&self, x: f64) -> Vec<(String, String)> {
-        self.values_at(ChartCursor { x, y: None })
-    }
-
-    fn draw_cursor(&self, _cursor: ChartCursor, _frame: &PlotFrame) -> Vec<SceneItem> {
-        Vec::new()
-    }
-
-    /// For a layer with rows: the cursor's y after a step that has led to `cursor`.
-    fn step_y(&self, _cursor: ChartCursor, _step: CursorStep) -> Option<f64> {
-        None
-    }
-
-    /// The width that it needs right of the plot, px.
-    fn right_margin(&self, _size: ChartSize) -> f64 {
-        0.0
-    }
-
-    /// A sentence for screen readers. It may be empty.
-    fn describe(&self) -> String {
-        String::new()
-    }
-}
+pub(crate) use self::items::{Item, Items};
+pub use self::layer::LabelledValues;
+pub(crate) use self::layer::{Canvas, Layer};
+pub(crate) use self::layout::{Layout, YDomain};
+pub(crate) use self::points::Points;
+pub use self::range_details::PeriodDetails;
+pub(crate) use self::stops::Stops;
 
 pub struct Plot {
     title: String,
+    /// The start of the text for screen readers, which the layers continue.
+    pub(crate) introduction: String,
     x_axis: ChartAxis,
-    y_axis: ChartAxis,
     x_domain: [f64; 2],
-    /// `None` to fit the visible values.
-    y_domain: Option<[f64; 2]>,
+    layout: Layout,
     stops: Stops,
     layers: Vec<Box<dyn Layer>>,
-    /// They explain a symbol, and follow those of the layers.
+    /// Entries of the legend that belong to no layer. They follow those that do.
     keys: Vec<LegendEntry>,
+    /// Whether the layers write the names of their series.
+    pub(crate) names_series: bool,
     annotations: TimeAnnotations,
     selects_area: bool,
+    range_details: Option<RangeDetails>,
+    pub(crate) size_limits: SizeLimits,
+}
+
+/// CSS pixels.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct SizeLimits {
+    pub max_height: Option<f64>,
+    pub static_width: Option<f64>,
+    pub extra_height: f64,
 }
 
 impl std::fmt::Debug for Plot {
@@ -94,24 +66,46 @@ impl std::fmt::Debug for Plot {
 }
 
 impl Plot {
+    pub(crate) fn with_layout(
+        title: &str,
+        x_axis: ChartAxis,
+        x_domain: [f64; 2],
+        layout: Layout,
+        stops: Stops,
+    ) -> Plot {
+        Plot {
+            title: title.into(),
+            introduction: format!("{title}."),
+            x_domain: sanitize_domain(x_axis.kind, x_domain),
+            x_axis,
+            layout,
+            stops,
+            layers: Vec::new(),
+            keys: Vec::new(),
+            names_series: false,
+            annotations: TimeAnnotations::default(),
+            selects_area: false,
+            range_details: None,
+            size_limits: SizeLimits::default(),
+        }
+    }
+
+    /// Its y axis has the visible values, and 0 if it is linear.
     pub(crate) fn new(
         title: &str,
         [x_axis, y_axis]: [ChartAxis; 2],
         x_domain: [f64; 2],
         stops: Stops,
     ) -> Plot {
-        Plot {
-            title: title.into(),
-            x_domain: sanitize_domain(x_axis.kind, x_domain),
-            x_axis,
-            y_axis,
-            y_domain: None,
-            stops,
-            layers: Vec::new(),
-            keys: Vec::new(),
-            annotations: TimeAnnotations::default(),
-            selects_area: false,
-        }
+        let y_domain = YDomain::Fitted { always_shown: None, from_zero: true };
+        Plot::with_layout(title, x_axis, x_domain, Layout::Values { y_axis, y_domain }, stops)
+    }
+
+    /// A plot without axes, whose layers draw into the margins. Each row has a cell for each header.
+    pub(crate) fn diagram(title: &str, headers: &[&str], rows: Vec<Vec<String>>) -> Plot {
+        let stops = Stops::Items(Items::from_table(headers, rows));
+        let x_axis = ChartAxis::linear("", AxisQuantity::Plain);
+        Plot::with_layout(title, x_axis, [0.0, 1.0], Layout::Diagram, stops)
     }
 
     pub(crate) fn with_layers<L: Layer + 'static>(
@@ -122,14 +116,17 @@ impl Plot {
         self
     }
 
-    pub(crate) fn with_key(mut self, key: Option<LegendEntry>) -> Plot {
-        self.keys.extend(key);
+    pub(crate) fn with_keys(mut self, keys: impl IntoIterator<Item = LegendEntry>) -> Plot {
+        self.keys.extend(keys);
         self
     }
 
     #[must_use]
-    pub fn with_y_domain(self, domain: [f64; 2]) -> Plot {
-        Plot { y_domain: Some(domain), ..self }
+    pub fn with_y_domain(mut self, domain: [f64; 2]) -> Plot {
+        if let Layout::Values { y_domain, .. } = &mut self.layout {
+            *y_domain = YDomain::Fixed(domain);
+        }
+        self
     }
 
     #[must_use]
@@ -143,21 +140,195 @@ impl Plot {
         Plot { selects_area: true, ..self }
     }
 
-    fn visible_layers<'a>(
-        &'a self,
-        view: &'a Viewport,
-    ) -> impl Iterator<Item = (usize, &'a dyn Layer)> {
-        self.layers
-            .iter()
-            .map(Box::as_ref)
-            .enumerate()
-            .filter(|(index, _)| view.is_series_visible(*index))
+    pub fn title(&self) -> &str {
+        &self.title
     }
 
-    fn fit_y_domain(&self, view: &Viewport, x_domain: [f64; 2], height: f64) -> [f64; 2] {
-        let mut extent = ValueExtent::new(&self.y_axis, None);
-        self.visible_layers(view).for_each(|(_, layer)| layer.include_in(&mut extent, x_domain));
-        extent.to_domain(true, height)
+    /// What it shows, for screen readers.
+    pub fn summary_text(&self) -> String {
+        let sentences =
+            self.layers.iter().map(|layer| layer.describe()).filter(|it| !it.is_empty());
+        let sentences = String::from_iter(sentences.map(|sentence| format!(" {sentence}")));
+        format!("{}{sentences}{}", self.introduction, self.annotations.describe(&self.x_axis))
+    }
+
+    /// Its series, which can be hidden, and symbols that need an explanation.
+    pub fn legend(&self) -> Vec<LegendEntry> {
+        let entries = self.layers.iter().filter_map(|layer| layer.legend_entry());
+        entries.chain(self.keys.clone()).collect()
+    }
+
+    /// Whether the drawing names its series, or has only one, so that the legend need not be shown.
+    pub fn has_direct_labels(&self) -> bool {
+        self.names_series || self.legend().len() <= 1
+    }
+
+    /// The most that it fills, px. `None` if it fills any height.
+    pub fn max_height(&self) -> Option<f64> {
+        self.size_limits.max_height
+    }
+
+    /// The most that it fills in a report, which narrow screens can only scale down, px.
+    pub fn static_width(&self) -> Option<f64> {
+        self.size_limits.static_width
+    }
+
+    /// The height that it needs beyond that of a plain chart, px.
+    pub fn extra_height(&self) -> f64 {
+        EventTrack::new(&self.annotations).height() + self.size_limits.extra_height
+    }
+
+    /// The index of the point under the cursor, or the ID of the item.
+    pub fn item_index_at_cursor(&self, view: &Viewport, frame: &PlotFrame) -> Option<usize> {
+        self.stop_at_cursor(view, frame)?.index
+    }
+
+    pub fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
+        match &self.range_details {
+            Some(details) => details.draw(self, view, size, measure),
+            None => self.draw_within(view, size, PlotMargins::default(), measure),
+        }
+    }
+
+    fn draw_within(
+        &self,
+        view: &Viewport,
+        size: ChartSize,
+        least: PlotMargins,
+        measure: MeasureText<'_>,
+    ) -> DrawnChart {
+        let track = EventTrack::new(&self.annotations);
+        let of_track = PlotMargins {
+            min_left: track.name_width(measure),
+            track: track.height(),
+            ..PlotMargins::default()
+        };
+        let of_layers = self.layers.iter().map(|layer| layer.margins(size, measure));
+        let margins = of_layers.fold(least.max(of_track), PlotMargins::max);
+        let x_domain = view.visible_domain(self.x_domain);
+        let space = Space { size, margins, x_axis: &self.x_axis, x_domain, measure };
+        let (frame, mut items) = self.layout.draw_axes(space, &|extent| {
+            self.visible_layers(view).for_each(|layer| layer.include_in(extent, x_domain));
+        });
+
+        let [background, marks, margins] = Default::default();
+        let mut canvas = Canvas { frame: &frame, view, size, measure, background, marks, margins };
+        // Dots and rasters would hide highlights behind them.
+        let are_highlights_behind = self.stops.points().is_some();
+        let mut highlights = self.annotations.draw_highlights(&frame, !are_highlights_behind);
+        if are_highlights_behind {
+            canvas.marks.append(&mut highlights);
+        }
+        self.visible_layers(view).for_each(|layer| layer.draw(&mut canvas));
+        let clipped = [
+            (frame.plot, canvas.background),
+            (axis::data_clip_rect(&frame, view), canvas.marks),
+            (frame.plot, highlights),
+        ];
+        let clipped = clipped.into_iter().filter(|(_, items)| !items.is_empty());
+        items.extend(clipped.map(|(rect, items)| SceneItem::Clip { rect, items }));
+        items.extend(canvas.margins.into_iter().chain(track.draw(&frame, measure)));
+        DrawnChart { scene: Scene { items, ..Scene::new(size) }, frame }
+    }
+
+    /// Draws the cursor and the selection. `frame` comes from the chart drawn underneath.
+    pub fn draw_overlay(
+        &self,
+        view: &Viewport,
+        frame: &PlotFrame,
+        size: ChartSize,
+        measure: MeasureText<'_>,
+    ) -> Scene {
+        let mut items = Vec::new();
+        if self.selects_area {
+            let corners = view.area.map(|area| area.map(|[x, y]| frame.to_pixel_point(x, y)));
+            items.extend(corners.into_iter().flat_map(|corners| draw_area(corners, frame)));
+        } else if self.range_details.is_none() {
+            axis::draw_selection(view, frame, &mut items);
+        }
+        match (self.stop_at_cursor(view, frame), &self.stops) {
+            (Some(Stop { index, .. }), Stops::Items(all)) => {
+                let own = all.visible(view, frame).into_iter().filter(|it| Some(it.id) == index);
+                items.extend(own.map(|item| item.draw_ring(frame)));
+            }
+            (Some(Stop { cursor: Some(cursor), label, .. }), stops) => {
+                // The tooltip of a chart over time has its position.
+                if stops.points().is_some() || self.x_axis.quantity == AxisQuantity::Elapsed {
+                    items.extend(axis::cursor_line(frame, cursor.x));
+                } else {
+                    axis::draw_crosshair(view, frame, &label, size, measure, &mut items);
+                }
+                items
+                    .extend(self.visible_layers(view).flat_map(|it| it.draw_cursor(cursor, frame)));
+            }
+            _ => {}
+        }
+        Scene { items, ..Scene::new(size) }
+    }
+
+    /// The values at the cursor. Empty if it is on nothing.
+    pub fn readout(&self, view: &Viewport, frame: &PlotFrame) -> CursorReadout {
+        if self.range_details.is_some() {
+            return self.tooltip(view, frame).to_readout();
+        }
+        let Some(stop) = self.stop_at_cursor(view, frame) else { return CursorReadout::default() };
+        let of_layers = self.visible_layers(view).flat_map(|layer| {
+            let values = stop.cursor.map(|cursor| layer.values_at(cursor)).unwrap_or_default();
+            values.into_iter().map(|pair| (layer.series(), pair))
+        });
+        let plain = |pair| (None, pair);
+        let values = stop.values.iter().cloned().map(plain).chain(of_layers);
+        let values = values
+            .chain(self.events_at(&stop).into_iter().map(plain))
+            .map(|(series, (label, value))| ReadoutValue { series, label, value })
+            .collect();
+        CursorReadout { position_label: stop.label, values }
+    }
+
+    /// The readout as a table.
+    pub fn tooltip(&self, view: &Viewport, frame: &PlotFrame) -> Tooltip {
+        let Some(details) = &self.range_details else {
+            return Tooltip::from_readout(self.readout(view, frame), &self.legend());
+        };
+        let tooltip =
+            |stop: Stop| Some(details.tooltip(stop.index?, self.events_at(&stop), stop.label));
+        self.stop_at_cursor(view, frame).and_then(tooltip).unwrap_or_default()
+    }
+
+    pub fn data_table(&self) -> ChartTable<'_> {
+        if let Some(details) = &self.range_details {
+            return details.data_table();
+        }
+        let row = |index: usize| {
+            let Stop { cursor, label, mut values, .. } = self.stops.row(index, &self.x_axis);
+            if let Some(ChartCursor { x, .. }) = cursor {
+                values.extend(self.layers.iter().flat_map(|layer| layer.cells_at(x)));
+            }
+            (label, values)
+        };
+        let (header, count) = self.stops.table_outline(&self.x_axis);
+        let first_row = if count > 0 { row(0).1 } else { Vec::new() };
+        let headers = [header].into_iter().chain(first_row.into_iter().map(|(header, _)| header));
+        ChartTable::new(headers.collect(), count, move |index| {
+            let (label, values) = row(index);
+            [label].into_iter().chain(values.into_iter().map(|(_, cell)| cell)).collect()
+        })
+    }
+
+    fn visible_layers<'a>(&'a self, view: &'a Viewport) -> impl Iterator<Item = &'a dyn Layer> {
+        let layers = self.layers.iter().map(Box::as_ref);
+        layers.filter(|layer| layer.series().is_none_or(|series| view.is_series_visible(series)))
+    }
+
+    fn stop_at_cursor(&self, view: &Viewport, frame: &PlotFrame) -> Option<Stop> {
+        self.stops.at_cursor(view, frame, &self.x_axis)
+    }
+
+    /// The rows and the labels of a point's events.
+    fn events_at(&self, stop: &Stop) -> LabelledValues {
+        let Some((points, index)) = self.stops.points().zip(stop.index) else { return Vec::new() };
+        let [from, to] = points.range_of_events(index);
+        self.annotations.between(from, to).map(|it| (it.row.into(), it.label.clone())).collect()
     }
 }
 
@@ -180,145 +351,17 @@ impl CursorNavigation for Plot {
         })
     }
 
+    fn extend_to_periods(&self, range: [f64; 2]) -> [f64; 2] {
+        self.stops.points().map_or(range, |points| points.extend_to_periods(range))
+    }
+
+    fn snap_range(&self, [from, to]: [f64; 2]) -> Option<[f64; 2]> {
+        self.range_details.as_ref()?;
+        Some(self.periods_in([from, to.max(from.next_up())])?.extent)
+    }
+
     fn selects_area(&self) -> bool {
         self.selects_area
-    }
-}
-
-impl Chart for Plot {
-    fn title(&self) -> &str {
-        &self.title
-    }
-
-    fn summary_text(&self) -> String {
-        let sentences =
-            self.layers.iter().map(|layer| layer.describe()).filter(|it| !it.is_empty());
-        let sentences = String::from_iter(sentences.map(|sentence| format!(" {sentence}")));
-        format!("{}.{sentences}{}", self.title, self.annotations.describe(&self.x_axis))
-    }
-
-    fn legend(&self) -> Vec<LegendEntry> {
-        self.layers
-            .iter()
-            .filter_map(|layer| layer.legend_entry())
-            .chain(self.keys.clone())
-            .collect()
-    }
-
-    fn extra_height(&self) -> f64 {
-        EventTrack::new(&self.annotations).height()
-    }
-
-    fn item_index_at_cursor(&self, view: &Viewport, frame: &PlotFrame) -> Option<usize> {
-        self.stops.item_at(view, frame).map(|item| item.id)
-    }
-
-    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        let track = EventTrack::new(&self.annotations);
-        let margins = PlotMargins {
-            min_left: track.name_width(measure),
-            right: self.layers.iter().map(|layer| layer.right_margin(size)).fold(0.0, f64::max),
-            track: track.height(),
-            ..PlotMargins::default()
-        };
-        let x_domain = view.visible_domain(self.x_domain);
-        let height = axis::plot_height(size, &self.x_axis, &self.y_axis, margins);
-        let y_domain = self.y_domain.unwrap_or_else(|| self.fit_y_domain(view, x_domain, height));
-        let (frame, mut items) = axis::layout_xy_axes(
-            size,
-            &self.x_axis,
-            x_domain,
-            &self.y_axis,
-            y_domain,
-            margins,
-            measure,
-        );
-
-        let [background, marks, margins] = Default::default();
-        let mut canvas = Canvas { frame: &frame, view, size, measure, background, marks, margins };
-        self.visible_layers(view).for_each(|(_, layer)| layer.draw(&mut canvas));
-        items.push(SceneItem::Clip { rect: frame.plot, items: canvas.background });
-        items.push(SceneItem::Clip {
-            rect: axis::data_clip_rect(&frame, view),
-            items: canvas.marks,
-        });
-        items.push(SceneItem::Clip {
-            rect: frame.plot,
-            items: self.annotations.draw_highlights(&frame, true),
-        });
-        items.extend(canvas.margins.into_iter().chain(track.draw(&frame, measure)));
-        DrawnChart { scene: Scene { items, ..Scene::new(size) }, frame }
-    }
-
-    fn draw_overlay(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        size: ChartSize,
-        measure: MeasureText<'_>,
-    ) -> Scene {
-        let mut items = Vec::new();
-        match view.area.filter(|_| self.selects_area) {
-            Some(area) => {
-                items.extend(draw_area(area.map(|[x, y]| frame.to_pixel_point(x, y)), frame));
-            }
-            None if self.selects_area => {}
-            None => axis::draw_selection(view, frame, &mut items),
-        }
-        if let Some(item) = self.stops.item_at(view, frame) {
-            items.push(item.draw_ring(frame));
-        } else if let Some(cursor) = view.cursor.filter(|_| !self.selects_area) {
-            // The tooltip of a chart over time has its position.
-            match self.x_axis.quantity {
-                AxisQuantity::Elapsed => items.extend(axis::cursor_line(frame, cursor.x)),
-                _ => axis::draw_crosshair(
-                    view,
-                    frame,
-                    &self.readout(view, frame).position_label,
-                    size,
-                    measure,
-                    &mut items,
-                ),
-            }
-            items.extend(
-                self.visible_layers(view).flat_map(|(_, layer)| layer.draw_cursor(cursor, frame)),
-            );
-        }
-        Scene { items, ..Scene::new(size) }
-    }
-
-    fn readout(&self, view: &Viewport, frame: &PlotFrame) -> CursorReadout {
-        let Some((position_label, of_item)) = self.stops.read(view, frame) else {
-            return CursorReadout::default();
-        };
-        let of_layers = self.visible_layers(view).flat_map(|(index, layer)| {
-            let series = layer.legend_entry().and_then(|entry| entry.series).map(|_| index);
-            view.cursor
-                .into_iter()
-                .flat_map(|cursor| layer.values_at(cursor))
-                .map(move |pair| (series, pair))
-        });
-        let values = of_item.into_iter().map(|pair| (None, pair)).chain(of_layers);
-        CursorReadout {
-            position_label,
-            values: values
-                .map(|(series, (label, value))| ReadoutValue { series, label, value })
-                .collect(),
-        }
-    }
-
-    fn data_table(&self) -> ChartTable<'_> {
-        let row = |index: usize| {
-            let (x, label, mut cells) = self.stops.row(index);
-            cells.extend(self.layers.iter().flat_map(|layer| layer.cells_at(x)));
-            [(self.x_axis.column_header().to_owned(), label)].into_iter().chain(cells)
-        };
-        let count = self.stops.row_count();
-        let headers = match count {
-            0 => vec![self.x_axis.column_header().into()],
-            _ => row(0).map(|(header, _)| header).collect(),
-        };
-        ChartTable::new(headers, count, move |index| row(index).map(|(_, cell)| cell).collect())
     }
 }
 

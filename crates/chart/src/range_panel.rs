@@ -1,4 +1,4 @@
-//! The panel of a [range chart](crate::range_chart). It has the same y axis as the plot.
+//! The panel beside an enlarged plot, which shows a range of it on the same y axis.
 
 use crate::axis::{self, ChartAxis};
 use crate::color::{ColorName, Fill};

@@ -3,13 +3,17 @@
 
 use std::sync::Arc;
 
-use crate::axis::{ChartAxis, LABEL_GAP_PX};
+use crate::axis::{ChartAxis, LABEL_GAP_PX, PlotMargins};
 use crate::color::{ColorName, Fill};
 use crate::legend::{LegendEntry, LegendSymbol};
 use crate::number::AxisQuantity;
-use crate::plot::{Canvas, Item, Layer, Plot, Stops};
-use crate::scene::{ChartSize, MarkerShape, PixelPoint, Rect, SceneItem, TextLabel, TextSize};
+use crate::plot::{Canvas, Item, Items, LabelledValues, Layer, Plot, Stops};
+use crate::scale::PlotFrame;
+use crate::scene::{
+    ChartSize, MarkerShape, MeasureText, PixelPoint, Rect, SceneItem, TextLabel, TextSize,
+};
 use crate::truncation::truncate_to_width;
+use crate::viewport::Viewport;
 
 const DOT_RADIUS_PX: f64 = 2.0;
 /// Of a dot with the usual weight, and of those that stand for a third, a ninth and fewer of its items.
@@ -29,6 +33,12 @@ pub struct Dot {
     pub weight: f64,
     /// What a click on it reports.
     pub id: usize,
+}
+
+impl Dot {
+    fn item(&self) -> Item {
+        Item::dot(self.id, self.x, self.y)
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -57,22 +67,26 @@ pub fn scatter_plot(
     x_domain: [f64; 2],
     series: Vec<DotSeries>,
     marked: Option<usize>,
-    describe: impl Fn(usize) -> (String, Vec<(String, String)>) + Send + Sync + 'static,
+    describe: impl Fn(usize) -> (String, LabelledValues) + Send + Sync + 'static,
 ) -> Plot {
-    let of_layer = |(layer, series): (usize, &DotSeries)| {
-        Vec::from_iter(series.dots.iter().map(|dot| Item { x: dot.x, y: dot.y, layer, id: dot.id }))
-    };
-    let mut items = Vec::from_iter(series.iter().enumerate().flat_map(of_layer));
-    items.sort_by(|a, b| a.x.total_cmp(&b.x));
-    let y_domain = padded_domain(items.iter().map(|item| item.y));
-    let marked = items.iter().copied().find(|item| Some(item.id) == marked);
+    let mut dots = Vec::from_iter(series.iter().flat_map(|series| &series.dots));
+    dots.sort_by(|a, b| a.x.total_cmp(&b.x));
+    let ids = dots.iter().map(|dot| dot.id).collect();
+    let y_domain = padded_domain(dots.iter().map(|dot| dot.y));
+    let marked = dots.iter().find(|dot| Some(dot.id) == marked).map(|dot| dot.item());
     let weights = || series.iter().flat_map(|series| &series.dots).map(|dot| dot.weight);
     let usual_weight =
         weights().map(|weight| weight * weight).sum::<f64>() / weights().sum::<f64>();
     let (all, quantity) = (Arc::<[DotSeries]>::from(series), axes[1].quantity);
     let layers =
         (0..all.len()).map(|index| DotLayer { all: all.clone(), index, usual_weight, quantity });
-    Plot::new(title, axes, x_domain, Stops::Items { items, describe: Box::new(describe) })
+    let placed = all.clone();
+    let place = Box::new(move |view: &Viewport, _: &PlotFrame| {
+        let visible = placed.iter().enumerate().filter(|(index, _)| view.is_series_visible(*index));
+        visible.flat_map(|(_, series)| &series.dots).map(Dot::item).collect()
+    });
+    let items = Items { header: axes[0].title.clone(), ids, describe: Box::new(describe), place };
+    Plot::new(title, axes, x_domain, Stops::Items(items))
         .with_y_domain(y_domain)
         .with_layers(layers)
         .with_layers([SideBars { all: all.clone(), marked }])
@@ -174,8 +188,9 @@ impl SideBars {
 }
 
 impl Layer for SideBars {
-    fn right_margin(&self, size: ChartSize) -> f64 {
-        self.widths_px(size).iter().sum::<f64>() + LABEL_GAP_PX
+    fn margins(&self, size: ChartSize, _: MeasureText<'_>) -> PlotMargins {
+        let right = self.widths_px(size).iter().sum::<f64>() + LABEL_GAP_PX;
+        PlotMargins { right, ..PlotMargins::default() }
     }
 
     fn draw(&self, canvas: &mut Canvas) {
@@ -233,10 +248,8 @@ impl Layer for SideBars {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::figure::Chart;
-    use crate::scale::PlotFrame;
     use crate::scene::estimate_text_width;
-    use crate::viewport::{ChartInput, ChartKeyboardKey, Viewport, apply_input};
+    use crate::viewport::{ChartInput, ChartKeyboardKey, apply_input};
 
     /// The dots have the IDs 0 to 9, one each second. The odd ones are high.
     fn sample_plot() -> (Plot, PlotFrame) {

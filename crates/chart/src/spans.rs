@@ -1,18 +1,20 @@
 //! Rows of spans on a time axis, for example the operations of each client.
 
-use crate::axis::{self, ChartAxis, RowDataArea};
+use std::sync::Arc;
+
+use crate::axis::{ChartAxis, RowDataArea};
 use crate::color::{ColorName, Fill};
-use crate::figure::{Chart, ChartError, ChartTable, DrawnChart};
+use crate::figure::ChartError;
 use crate::legend::LegendEntry;
 use crate::number::format_run_time;
-use crate::readout::{CursorReadout, ReadoutValue};
+use crate::plot::{Canvas, Item, Items, Layer, Layout, Plot, Stops};
 use crate::scale::PlotFrame;
 use crate::scene::{
-    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor,
-    TextBaseline, TextSize, text_item,
+    DashPattern, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline,
+    TextSize, text_item,
 };
 use crate::truncation::truncate_to_width;
-use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+use crate::viewport::Viewport;
 
 const SPAN_HEIGHT_PX: f64 = 22.0;
 /// In a low row, a span takes this share of the height for data.
@@ -43,6 +45,13 @@ pub struct SpanChartBar {
 }
 
 impl SpanChartBar {
+    fn format_time_range(&self) -> String {
+        match self.to {
+            Some(to) => format!("{} to {}", format_run_time(self.from), format_run_time(to)),
+            None => format!("from {}, no response", format_run_time(self.from)),
+        }
+    }
+
     /// The fill and the outline. Without an end, the outline is dashed, and open on the right.
     fn box_items(&self, rect: Rect) -> [SceneItem; 2] {
         let horizontal = |y| [PixelPoint::new(rect.x, y), PixelPoint::new(rect.right(), y)];
@@ -86,185 +95,115 @@ impl SpanChartBar {
     }
 }
 
-/// A timeline with rows of spans.
-#[derive(Clone, Debug)]
-pub struct TimelineChart {
-    title: String,
-    summary: String,
+/// A plot of spans, ordered by their start. `summary` describes it, and `legend` explains the colours.
+///
+/// # Errors
+/// A span is not finite, ends before it begins, or has no row.
+pub fn timeline_plot(
+    title: &str,
+    summary: &str,
     axis: ChartAxis,
     rows: Vec<String>,
     spans: Vec<SpanChartBar>,
     legend: Vec<LegendEntry>,
+) -> Result<Plot, ChartError> {
+    for span in &spans {
+        let end = span.to.unwrap_or(span.from);
+        if !(span.from.is_finite() && end.is_finite() && span.from <= end) {
+            let needed = "finite and not before the start";
+            return Err(ChartError::InvalidValue {
+                subject: span.text.clone(),
+                needed,
+                value: end,
+            });
+        }
+        if span.row >= rows.len() {
+            let value = span.row as f64;
+            return Err(ChartError::InvalidValue {
+                subject: span.text.clone(),
+                needed: "a row",
+                value,
+            });
+        }
+    }
+
+    let first = spans.iter().map(|span| span.from).reduce(f64::min).unwrap_or(0.0);
+    let last =
+        spans.iter().map(|span| span.to.unwrap_or(span.from)).reduce(f64::max).unwrap_or(1.0);
+    let padding = ((last - first) * DOMAIN_PADDING_SHARE).max(1e-6);
+
+    let spans = Arc::<[SpanChartBar]>::from(spans);
+    let (described, placed, names) = (spans.clone(), spans.clone(), rows.clone());
+    let items = Items {
+        header: "who".into(),
+        ids: (0..spans.len()).collect(),
+        describe: Box::new(move |id| {
+            let span = &described[id];
+            let values = [("what", span.text.clone()), ("when", span.format_time_range())];
+            (names[span.row].clone(), values.map(|(label, value)| (label.into(), value)).into())
+        }),
+        place: Box::new(move |_: &Viewport, frame: &PlotFrame| {
+            let middle = RowDataArea::from_frame(frame).middle;
+            let item = |(id, span): (usize, &SpanChartBar)| Item {
+                id,
+                row: span.row,
+                x: span.from,
+                x_end: span.to.unwrap_or(f64::INFINITY),
+                y: span.row as f64 + middle,
+            };
+            placed.iter().enumerate().map(item).collect()
+        }),
+    };
+    let layout =
+        Layout::Rows { names: rows, min_width_for_names_beside_px: MIN_WIDTH_FOR_NAMES_BESIDE_PX };
+    let mut plot = Plot::with_layout(
+        title,
+        axis,
+        [first - padding, last + padding],
+        layout,
+        Stops::Items(items),
+    );
+    plot.introduction = summary.into();
+    Ok(plot.with_layers(spans.iter().cloned()).with_keys(legend))
 }
 
-impl TimelineChart {
-    /// Creates a chart of spans, ordered by their start. `summary` describes the chart, and
-    /// `legend` explains the colours.
-    ///
-    /// # Errors
-    /// A span is not finite, ends before it begins, or has no row.
-    pub fn new(
-        title: &str,
-        summary: &str,
-        axis: ChartAxis,
-        rows: Vec<String>,
-        spans: Vec<SpanChartBar>,
-        legend: Vec<LegendEntry>,
-    ) -> Result<Self, ChartError> {
-        for span in &spans {
-            let end = span.to.unwrap_or(span.from);
-            if !(span.from.is_finite() && end.is_finite() && span.from <= end) {
-                let needed = "finite and not before the start";
-                return Err(ChartError::InvalidValue {
-                    subject: span.text.clone(),
-                    needed,
-                    value: end,
-                });
-            }
-            if span.row >= rows.len() {
-                let value = span.row as f64;
-                return Err(ChartError::InvalidValue {
-                    subject: span.text.clone(),
-                    needed: "a row",
-                    value,
-                });
-            }
-        }
-        let title = title.to_owned();
-        let summary = summary.to_owned();
-        Ok(Self { title, summary, axis, rows, spans, legend })
-    }
-
-    fn format_time_range(span: &SpanChartBar) -> String {
-        match span.to {
-            Some(to) => format!("{} to {}", format_run_time(span.from), format_run_time(to)),
-            None => format!("from {}, no response", format_run_time(span.from)),
-        }
-    }
-
-    /// The span whose start is nearest to the cursor. If the cursor is in a row, only its spans are
-    /// considered.
-    fn span_at_cursor(&self, view: &Viewport) -> Option<usize> {
-        let cursor = view.cursor?;
-        let row = cursor.y.map(|y| y.floor().max(0.0) as usize);
-        let in_row = |i: &usize| row.is_none_or(|row| self.spans[*i].row == row);
-        let distance = |i: &usize| {
-            let span = &self.spans[*i];
-            let inside = span.from <= cursor.x && span.to.is_none_or(|to| cursor.x <= to);
-            if inside { 0.0 } else { (span.from - cursor.x).abs() }
-        };
-        (0..self.spans.len()).filter(in_row).min_by(|a, b| distance(a).total_cmp(&distance(b)))
-    }
-}
-
-impl CursorNavigation for TimelineChart {
-    fn x_domain(&self) -> [f64; 2] {
-        let ends = self.spans.iter().flat_map(|s| [s.from, s.to.unwrap_or(s.from)]);
-        let (lo, hi) =
-            ends.fold((f64::INFINITY, f64::NEG_INFINITY), |(a, b), v| (a.min(v), b.max(v)));
-        if lo > hi {
-            return [0.0, 1.0];
-        }
-        let padding = ((hi - lo) * DOMAIN_PADDING_SHARE).max(1e-6);
-        [lo - padding, hi + padding]
-    }
-
-    fn step_cursor(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        step: CursorStep,
-    ) -> Option<ChartCursor> {
-        let last = self.spans.len().checked_sub(1)?;
-        let i = match (step, self.span_at_cursor(view)) {
-            (CursorStep::First, _) | (CursorStep::Next | CursorStep::Down, None) => 0,
-            (CursorStep::Last, _) | (CursorStep::Previous | CursorStep::Up, None) => last,
-            (CursorStep::Previous | CursorStep::Up, Some(i)) => i.saturating_sub(1),
-            (CursorStep::Next | CursorStep::Down, Some(i)) => (i + 1).min(last),
-        };
-        let span = &self.spans[i];
-        let middle = RowDataArea::from_frame(frame).middle;
-        Some(ChartCursor { x: span.from, y: Some(span.row as f64 + middle) })
-    }
-}
-
-impl Chart for TimelineChart {
-    fn title(&self) -> &str {
-        &self.title
-    }
-
-    fn summary_text(&self) -> String {
-        self.summary.clone()
-    }
-
-    fn legend(&self) -> Vec<LegendEntry> {
-        self.legend.clone()
-    }
-
-    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        let names: Vec<&str> = self.rows.iter().map(String::as_str).collect();
-        let domain = view.visible_domain(self.x_domain());
-        let beside = size.width >= MIN_WIDTH_FOR_NAMES_BESIDE_PX;
-        let rows = axis::layout_rows(size, &self.axis, domain, &names, 0.0, beside, measure);
-        let (frame, plot) = (rows.frame, rows.frame.plot);
-        let span_height = SPAN_HEIGHT_PX.min(rows.data.height_px * MAX_SPAN_HEIGHT_SHARE);
-        let mut data = Vec::new();
-        let mut texts = Vec::new();
-        for span in &self.spans {
-            let y = frame.y.to_px(span.row as f64 + rows.data.middle);
-            let from = frame.x.to_px(span.from);
-            let to = span.to.map_or(plot.right() + OPEN_END_OVERHANG_PX, |to| frame.x.to_px(to));
-            let to = to.max(from + MIN_SPAN_WIDTH_PX);
-            let rect = Rect::from_corners(from, y - span_height / 2.0, to, y + span_height / 2.0);
-            data.extend(span.box_items(rect));
-            texts.extend(span.label_item([from, to], y, plot, measure));
-        }
-
-        let mut scene = Scene::new(size);
-        scene.items = rows.items;
-        scene.items.push(SceneItem::Clip { rect: axis::data_clip_rect(&frame, view), items: data });
-        scene.items.extend(texts);
-        DrawnChart { scene, frame }
-    }
-
-    fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
-        let Some(span) = self.span_at_cursor(view).map(|i| &self.spans[i]) else {
-            return CursorReadout::default();
-        };
-        let value = Self::format_time_range(span);
-        CursorReadout {
-            position_label: self.rows.get(span.row).cloned().unwrap_or_default(),
-            values: vec![ReadoutValue { series: None, label: span.text.clone(), value }],
-        }
-    }
-
-    fn data_table(&self) -> ChartTable<'_> {
-        let headers = ["who", "what", "when"].map(str::to_owned).to_vec();
-        ChartTable::new(headers, self.spans.len(), move |i| {
-            let span = &self.spans[i];
-            let row = self.rows.get(span.row).cloned().unwrap_or_default();
-            vec![row, span.text.clone(), Self::format_time_range(span)]
-        })
+impl Layer for SpanChartBar {
+    fn draw(&self, canvas: &mut Canvas) {
+        let (frame, row) = (canvas.frame, RowDataArea::from_frame(canvas.frame));
+        let half_height = SPAN_HEIGHT_PX.min(row.height_px * MAX_SPAN_HEIGHT_SHARE) / 2.0;
+        let y = frame.y.to_px(self.row as f64 + row.middle);
+        let from = frame.x.to_px(self.from);
+        let to = self.to.map_or(frame.plot.right() + OPEN_END_OVERHANG_PX, |to| frame.x.to_px(to));
+        let to = to.max(from + MIN_SPAN_WIDTH_PX);
+        canvas.marks.extend(self.box_items(Rect::from_corners(
+            from,
+            y - half_height,
+            to,
+            y + half_height,
+        )));
+        canvas.margins.extend(self.label_item([from, to], y, frame.plot, canvas.measure));
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::axis;
     use crate::number::AxisQuantity;
-    use crate::scene::estimate_text_width;
+    use crate::scene::{ChartSize, estimate_text_width};
+    use crate::viewport::{CursorNavigation, CursorStep};
 
     fn sample_bar(row: usize, from: f64, to: Option<f64>, text: &str) -> SpanChartBar {
         SpanChartBar { row, from, to, text: text.into(), color: ColorName::for_series(row) }
     }
 
-    fn sample_chart() -> TimelineChart {
+    fn sample_chart() -> Plot {
         let rows = vec!["client 12".into(), "client 4".into()];
         let spans =
             vec![sample_bar(0, 3.1, None, "writes B"), sample_bar(1, 3.3, Some(3.4), "reads A")];
         let axis = ChartAxis::linear("time", AxisQuantity::Elapsed);
         let legend = vec![LegendEntry::patch("A".into(), ColorName::for_series(0))];
-        TimelineChart::new("One key", "It contradicts itself.", axis, rows, spans, legend).unwrap()
+        timeline_plot("One key", "It contradicts itself.", axis, rows, spans, legend).unwrap()
     }
 
     #[test]
@@ -304,7 +243,7 @@ mod tests {
             sample_bar(0, f64::NAN, None, ""),
         ] {
             let axis = ChartAxis::linear("", AxisQuantity::Elapsed);
-            assert!(TimelineChart::new("", "", axis, vec!["a".into()], vec![bad], vec![]).is_err());
+            assert!(timeline_plot("", "", axis, vec!["a".into()], vec![bad], vec![]).is_err());
         }
     }
 }

@@ -2,13 +2,12 @@
 //! the others below.
 
 use crate::color::{ColorName, Fill};
-use crate::figure::{Chart, ChartTable, DrawnChart};
+use crate::plot::{Canvas, Layer, Plot};
 use crate::scene::{
-    ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor, TextBaseline,
-    TextLabel, TextSize, text_item,
+    MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline, TextLabel,
+    TextSize, text_item,
 };
 use crate::truncation::{truncate_middle, truncate_to_width};
-use crate::viewport::{CursorNavigation, Viewport};
 
 const BAR_HEIGHT_PX: f64 = 22.0;
 const LABEL_ROW_HEIGHT_PX: f64 = 15.0;
@@ -63,23 +62,27 @@ impl StackedBarChart {
     }
 }
 
-impl CursorNavigation for StackedBarChart {}
-
-impl Chart for StackedBarChart {
-    fn title(&self) -> &str {
-        &self.title
+impl From<StackedBarChart> for Plot {
+    fn from(chart: StackedBarChart) -> Plot {
+        let rows = chart.bars.iter().flat_map(|bar| {
+            bar.parts.iter().map(|part| vec![bar.name.clone(), part.name.into(), part.text.clone()])
+        });
+        Plot::diagram(&chart.title, &["name", "part", "value"], rows.collect()).with_layers([chart])
     }
+}
 
-    fn summary_text(&self) -> String {
+impl Layer for StackedBarChart {
+    fn describe(&self) -> String {
         let describe = |bar: &StackedBar| {
             let parts =
                 Vec::from_iter(bar.parts.iter().map(|part| format!("{} {}", part.name, part.text)));
-            format!(" {} {}, of which {}.", bar.name, bar.total_text, parts.join(", "))
+            format!("{} {}, of which {}.", bar.name, bar.total_text, parts.join(", "))
         };
-        format!("{}.{}", self.title, String::from_iter(self.bars.iter().map(describe)))
+        Vec::from_iter(self.bars.iter().map(describe)).join(" ")
     }
 
-    fn draw(&self, _: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
+    fn draw(&self, canvas: &mut Canvas) {
+        let Canvas { size, measure, .. } = *canvas;
         let widest = |text_of: fn(&StackedBar) -> &str| {
             self.bars.iter().map(|bar| measure(text_of(bar), TextSize::Strong)).fold(0.0, f64::max)
         };
@@ -87,29 +90,19 @@ impl Chart for StackedBarChart {
         let left = if name_width > 0.0 { name_width + GAP_PX } else { 1.0 };
         let full_length = (size.width - left - GAP_PX - widest(|bar| &bar.total_text)).max(1.0);
         let largest = self.bars.iter().map(StackedBar::total).fold(f64::MIN_POSITIVE, f64::max);
-        let mut scene = Scene::new(size);
         for (index, bar) in self.bars.iter().enumerate() {
             let top = Self::PITCH_PX * index as f64 + TOP_MARGIN_PX;
             let area = Rect::new(left, top, full_length * bar.total() / largest, BAR_HEIGHT_PX);
             let name = truncate_middle(&bar.name, TextSize::Strong, name_width, measure);
-            scene.items.push(strong_text(0.0, area, name, bar.color));
-            scene.items.push(strong_text(
+            canvas.margins.push(strong_text(0.0, area, name, bar.color));
+            canvas.margins.push(strong_text(
                 area.right() + GAP_PX,
                 area,
                 bar.total_text.clone(),
                 ColorName::Text,
             ));
-            draw_parts(bar, area, size.width, measure, &mut scene.items);
+            draw_parts(bar, area, size.width, measure, &mut canvas.margins);
         }
-        DrawnChart::without_plot(scene)
-    }
-
-    fn data_table(&self) -> ChartTable<'_> {
-        let rows = Vec::from_iter(self.bars.iter().flat_map(|bar| {
-            bar.parts.iter().map(|part| vec![bar.name.clone(), part.name.into(), part.text.clone()])
-        }));
-        let headers = ["name", "part", "value"].map(str::to_owned).into();
-        ChartTable::new(headers, rows.len(), move |row| rows[row].clone())
     }
 }
 

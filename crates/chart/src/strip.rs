@@ -1,22 +1,16 @@
 //! A strip plot with one row per operation: each client is a dot at its mean latency, in the colour
 //! of its group.
 
-use crate::axis::{self, ChartAxis, RowDataArea};
-use crate::color::{ColorName, Fill};
-use crate::figure::{Chart, ChartError, ChartTable, DrawnChart, check_length};
-use crate::legend::{LegendEntry, LegendSymbol};
-use crate::readout::{CursorReadout, ReadoutValue};
-use crate::scale::{PlotFrame, sanitize_domain};
-use crate::scene::{ChartSize, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem};
-use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+use std::sync::Arc;
 
-/// Between a dot and the ring around it.
-const RING_GAP_PX: f64 = 2.5;
-/// With less room below a dot's centre, its badge is above it.
-const BADGE_ROOM_PX: f64 = 30.0;
-/// From the edge of a dot to the top of its badge.
-const BADGE_ABOVE_PX: f64 = 22.0;
-const BADGE_BELOW_PX: f64 = 5.0;
+use crate::axis::{ChartAxis, RowDataArea};
+use crate::color::{ColorName, Fill};
+use crate::figure::{ChartError, check_length};
+use crate::legend::{LegendEntry, LegendSymbol};
+use crate::plot::{Canvas, Item, Items, LabelledValues, Layer, Layout, Plot, Stops};
+use crate::scale::{PlotFrame, sanitize_domain};
+use crate::scene::{MarkerShape, PixelPoint, SceneItem};
+use crate::viewport::Viewport;
 
 /// A group of clients, for example those of one node. Groups are the chart's series.
 #[derive(Clone, Debug, PartialEq)]
@@ -43,15 +37,6 @@ pub struct StripClient {
     pub group: usize,
 }
 
-/// The dot under the cursor.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct DotAtCursor {
-    /// Index of the row.
-    strip: usize,
-    /// Index of the client.
-    client: usize,
-}
-
 #[derive(Clone, Debug)]
 pub struct StripChart {
     title: String,
@@ -67,18 +52,9 @@ struct RowDots {
     radius: f64,
 }
 
-/// A client's mean in one row.
-#[derive(Clone, Copy)]
-struct ClientValue {
-    client: usize,
-    value: f64,
-}
-
 /// Decides how finely the ends of the axis are rounded. It is fixed, so that the domain does not
 /// change with the chart's size.
 const NOMINAL_AXIS_LENGTH_PX: f64 = 300.0;
-/// Largest distance between the pointer and the centre of a dot that selects it, pixels.
-const HIT_RADIUS_PX: f64 = 14.0;
 /// Between the outermost dots and the edges of their row.
 const ROW_PADDING_PX: f64 = 2.0;
 /// Dots are drawn smaller than they are laid out, so that neighbours don't touch.
@@ -132,248 +108,91 @@ impl StripChart {
         RowDots { dots: dots.collect(), radius }
     }
 
-    /// The dot nearest to the cursor, if it is near enough.
-    fn dot_at_cursor(&self, view: &Viewport, frame: &PlotFrame) -> Option<DotAtCursor> {
-        let c = view.cursor?;
-        let row = (c.y?.floor() as usize).min(self.strips.len().checked_sub(1)?);
-        let at = frame.to_pixel_point(c.x, c.y?);
-        let distance = |p: &PixelPoint| (p.x - at.x).hypot(p.y - at.y);
-        let RowDots { dots, .. } = self.layout_dots(row, view, frame);
-        let (client, p) = dots
-            .iter()
-            .enumerate()
-            .filter(|(_, p)| p.is_drawable())
-            .min_by(|(_, a), (_, b)| distance(a).total_cmp(&distance(b)))?;
-        (distance(p) <= HIT_RADIUS_PX).then_some(DotAtCursor { strip: row, client })
+    fn place_items(&self, view: &Viewport, frame: &PlotFrame) -> Vec<Item> {
+        let of_row = |(row, strip): (usize, &StripRow)| {
+            let dots = self.layout_dots(row, view, frame).dots.into_iter().enumerate();
+            Vec::from_iter(dots.filter(|(_, dot)| dot.is_drawable()).map(|(client, dot)| Item {
+                row,
+                ..Item::dot(client, strip.means[client], frame.y.to_value(dot.y))
+            }))
+        };
+        self.strips.iter().enumerate().flat_map(of_row).collect()
     }
 
-    /// The clients in a row with their values, in ascending order.
-    fn clients_sorted_by_value(&self, row: usize, view: &Viewport) -> Vec<ClientValue> {
-        let Some(strip) = self.strips.get(row) else { return Vec::new() };
-        let mut visible = Vec::new();
-        for (client, &value) in strip.means.iter().enumerate() {
-            if self.x_axis.kind.can_show(value)
-                && view.is_series_visible(self.clients[client].group)
-            {
-                visible.push(ClientValue { client, value });
-            }
-        }
-        visible.sort_by(|a, b| a.value.total_cmp(&b.value));
-        visible
+    fn describe_client(&self, index: usize) -> (String, LabelledValues) {
+        let client = &self.clients[index];
+        let value =
+            |it: &StripRow| (it.label.clone(), self.x_axis.quantity.format_value(it.means[index]));
+        let name = format!("{} ({})", client.label, self.groups[client.group].label);
+        (name, self.strips.iter().map(value).collect())
     }
 
-    /// Draws a ring around the client's dot in every row, and labels the dot under the cursor.
-    fn highlight_client(
-        &self,
-        hit: DotAtCursor,
-        view: &Viewport,
-        frame: &PlotFrame,
-        size: ChartSize,
-        measure: MeasureText<'_>,
-    ) -> Vec<SceneItem> {
-        let client = &self.clients[hit.client];
-        let mut items = Vec::new();
-        for (row, strip) in self.strips.iter().enumerate() {
-            let RowDots { dots, radius } = self.layout_dots(row, view, frame);
-            let Some(&dot) = dots.get(hit.client) else { continue };
-            if !(dot.is_drawable() && frame.plot.contains(dot)) {
-                continue;
-            }
-            let color = if row == hit.strip { ColorName::Text } else { ColorName::Muted };
-            items.push(SceneItem::Markers {
-                points: vec![dot],
-                shape: self.groups[client.group].marker,
-                radius: radius + RING_GAP_PX,
-                fill: Fill::solid(color),
-                hollow: true,
-            });
-            if row == hit.strip {
-                let value = self.x_axis.quantity.format_value(strip.means[hit.client]);
-                let text = format!("{} {value}", client.label);
-                let is_near_bottom = dot.y + BADGE_ROOM_PX > size.height;
-                let top = if is_near_bottom {
-                    dot.y - radius - BADGE_ABOVE_PX
-                } else {
-                    dot.y + radius + BADGE_BELOW_PX
-                };
-                let position = PixelPoint::new(dot.x, top);
-                axis::draw_label_badge(position, &text, size, measure, &mut items);
-            }
-        }
-        items
+    /// Those that the axis can show, in ascending order.
+    fn sorted_means(&self, strips: &[StripRow]) -> Vec<f64> {
+        let means = strips.iter().flat_map(|strip| strip.means.iter().copied());
+        let mut means = Vec::from_iter(means.filter(|mean| self.x_axis.kind.can_show(*mean)));
+        means.sort_by(f64::total_cmp);
+        means
     }
 }
 
-impl CursorNavigation for StripChart {
-    fn x_domain(&self) -> [f64; 2] {
-        let all = self
-            .strips
-            .iter()
-            .flat_map(|s| s.means.iter().copied())
-            .filter(|v| self.x_axis.kind.can_show(*v));
-        let (lo, hi) =
-            all.fold((f64::INFINITY, f64::NEG_INFINITY), |(a, b), v| (a.min(v), b.max(v)));
-        let d = if lo <= hi { [lo, hi] } else { [1.0, 10.0] };
-        let d =
-            self.x_axis.nice_domain(sanitize_domain(self.x_axis.kind, d), NOMINAL_AXIS_LENGTH_PX);
-        sanitize_domain(self.x_axis.kind, d)
-    }
-
-    fn step_cursor(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        step: CursorStep,
-    ) -> Option<ChartCursor> {
-        let rows = self.strips.len();
-        let hit = self.dot_at_cursor(view, frame);
-        let row = hit.map_or(0, |h| h.strip);
-        let row = match step {
-            CursorStep::Up => row.saturating_sub(1),
-            CursorStep::Down if hit.is_some() => (row + 1).min(rows.checked_sub(1)?),
-            _ => row,
+impl From<StripChart> for Plot {
+    fn from(chart: StripChart) -> Plot {
+        let (axis, means) = (chart.x_axis.clone(), chart.sorted_means(&chart.strips));
+        let ends = means.first().zip(means.last()).map_or([1.0, 10.0], |(low, high)| [*low, *high]);
+        let x_domain = axis.nice_domain(sanitize_domain(axis.kind, ends), NOMINAL_AXIS_LENGTH_PX);
+        let names = chart.strips.iter().map(|strip| strip.label.clone()).collect();
+        let layout = Layout::Rows { names, min_width_for_names_beside_px: 0.0 };
+        let chart = Arc::new(chart);
+        let (described, placed) = (chart.clone(), chart.clone());
+        let items = Items {
+            header: "client".into(),
+            ids: (0..chart.clients.len()).collect(),
+            describe: Box::new(move |client| described.describe_client(client)),
+            place: Box::new(move |view, frame| placed.place_items(view, frame)),
         };
-        let sorted = self.clients_sorted_by_value(row, view);
-        let last = sorted.len().checked_sub(1)?;
-        let at = hit
-            .and_then(|h| sorted.iter().position(|dot| dot.client == h.client && row == h.strip));
-        let i = match (step, at) {
-            (CursorStep::Last, _) => last,
-            (CursorStep::First, _) => 0,
-            (CursorStep::Previous, Some(i)) => i.saturating_sub(1),
-            (CursorStep::Next, Some(i)) => (i + 1).min(last),
-            // In another row, goes to the dot with the nearest value.
-            (_, _) => {
-                let x = view.cursor.map_or(sorted[0].value, |cursor| cursor.x);
-                let distance = |index: &usize| (sorted[*index].value - x).abs();
-                (0..=last).min_by(|a, b| distance(a).total_cmp(&distance(b)))?
-            }
-        };
-        let ClientValue { client, value: x } = sorted[i];
-        let RowDots { dots, .. } = self.layout_dots(row, view, frame);
-        let p = dots.get(client)?;
-        Some(ChartCursor { x, y: Some(frame.y.to_value(p.y)) })
+        let mut plot = Plot::with_layout(&chart.title, axis, x_domain, layout, Stops::Items(items));
+        plot.introduction =
+            format!("{}: one dot for each of {} clients.", chart.title, chart.clients.len());
+        let entries = chart.groups.iter().enumerate().map(|(index, group)| LegendEntry {
+            label: group.label.clone(),
+            color: group.color,
+            symbol: LegendSymbol::Marker(group.marker),
+            series: Some(index),
+        });
+        let rows = (0..chart.strips.len()).map(|row| RowLayer { chart: chart.clone(), row });
+        plot.with_keys(entries).with_layers(rows)
     }
 }
 
-impl Chart for StripChart {
-    fn title(&self) -> &str {
-        &self.title
-    }
+struct RowLayer {
+    chart: Arc<StripChart>,
+    row: usize,
+}
 
-    fn summary_text(&self) -> String {
-        let mut out =
-            format!("{}: one dot for each of {} clients.", self.title, self.clients.len());
-        let q = self.x_axis.quantity;
-        for (row, s) in self.strips.iter().enumerate() {
-            let v = self.clients_sorted_by_value(row, &Viewport::default());
-            let (Some(first), Some(last)) = (v.first(), v.last()) else { continue };
-            let middle = v[v.len() / 2].value;
-            let lo = q.format_value(first.value);
-            let mid = q.format_value(middle);
-            let hi = q.format_value(last.value);
-            out += &format!(" {}: {lo} to {hi}, middle {mid}.", s.label);
-        }
-        out
-    }
-
-    fn legend(&self) -> Vec<LegendEntry> {
-        let entry = |(i, g): (usize, &StripClientGroup)| LegendEntry {
-            label: g.label.clone(),
-            color: g.color,
-            symbol: LegendSymbol::Marker(g.marker),
-            series: Some(i),
-        };
-        self.groups.iter().enumerate().map(entry).collect()
-    }
-
-    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        let names: Vec<&str> = self.strips.iter().map(|s| s.label.as_str()).collect();
-        let rows = axis::layout_rows(
-            size,
-            &self.x_axis,
-            view.visible_domain(self.x_domain()),
-            &names,
-            0.0,
-            true,
-            measure,
-        );
-        let frame = rows.frame;
-        let mut data = Vec::new();
-        for row in 0..self.strips.len() {
-            let RowDots { dots, radius } = self.layout_dots(row, view, &frame);
-            for (g, group) in self.groups.iter().enumerate() {
-                let points: Vec<PixelPoint> = (dots.iter().zip(&self.clients))
-                    .filter(|(dot, client)| client.group == g && dot.is_drawable())
-                    .map(|(dot, _)| *dot)
-                    .collect();
-                if points.is_empty() {
-                    continue;
-                }
-                data.push(SceneItem::Markers {
-                    points,
-                    shape: group.marker,
-                    radius: radius * DRAWN_RADIUS_SHARE,
-                    fill: Fill::translucent(group.color, 0.85),
-                    hollow: false,
-                });
-            }
-        }
-        let mut scene = Scene::new(size);
-        scene.items = rows.items;
-        scene.items.push(SceneItem::Clip { rect: axis::data_clip_rect(&frame, view), items: data });
-        DrawnChart { scene, frame }
-    }
-
-    fn draw_overlay(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        size: ChartSize,
-        measure: MeasureText<'_>,
-    ) -> Scene {
-        let mut scene = Scene::new(size);
-        axis::draw_selection(view, frame, &mut scene.items);
-        if let Some(hit) = self.dot_at_cursor(view, frame) {
-            scene.items.extend(self.highlight_client(hit, view, frame, size, measure));
-        } else if let Some(cursor) = view.cursor {
-            let label = self.x_axis.quantity.format_value(cursor.x);
-            axis::draw_crosshair(view, frame, &label, size, measure, &mut scene.items);
-        }
-        scene
-    }
-
-    fn readout(&self, view: &Viewport, frame: &PlotFrame) -> CursorReadout {
-        let Some(hit) = self.dot_at_cursor(view, frame) else { return CursorReadout::default() };
-        let client = &self.clients[hit.client];
-        let reading = |s: &StripRow| ReadoutValue {
-            series: None,
-            label: s.label.clone(),
-            value: self.x_axis.quantity.format_value(s.means[hit.client]),
-        };
-        let mut values = vec![reading(&self.strips[hit.strip])];
-        values.extend(
-            self.strips
-                .iter()
-                .enumerate()
-                .filter(|(i, _)| *i != hit.strip)
-                .map(|(_, s)| reading(s)),
-        );
-        CursorReadout {
-            position_label: format!("{} ({})", client.label, self.groups[client.group].label),
-            values,
+impl Layer for RowLayer {
+    fn draw(&self, canvas: &mut Canvas) {
+        let RowDots { dots, radius } = self.chart.layout_dots(self.row, canvas.view, canvas.frame);
+        for (index, group) in self.chart.groups.iter().enumerate() {
+            let own = dots.iter().zip(&self.chart.clients);
+            let own = own.filter(|(dot, client)| client.group == index && dot.is_drawable());
+            let points = Vec::from_iter(own.map(|(dot, _)| *dot));
+            canvas.marks.extend((!points.is_empty()).then(|| SceneItem::Markers {
+                points,
+                shape: group.marker,
+                radius: radius * DRAWN_RADIUS_SHARE,
+                fill: Fill::translucent(group.color, 0.85),
+                hollow: false,
+            }));
         }
     }
 
-    fn data_table(&self) -> ChartTable<'_> {
-        let mut headers = vec!["client".to_owned(), "group".to_owned()];
-        headers.extend(self.strips.iter().map(|s| s.label.clone()));
-        ChartTable::new(headers, self.clients.len(), |i| {
-            let e = &self.clients[i];
-            let mut row = vec![e.label.clone(), self.groups[e.group].label.clone()];
-            row.extend(self.strips.iter().map(|s| self.x_axis.quantity.format_value(s.means[i])));
-            row
-        })
+    fn describe(&self) -> String {
+        let means = self.chart.sorted_means(&self.chart.strips[self.row..=self.row]);
+        let Some(last) = means.len().checked_sub(1) else { return String::new() };
+        let [low, middle, high] = [0, means.len() / 2, last]
+            .map(|index| self.chart.x_axis.quantity.format_value(means[index]));
+        format!("{}: {low} to {high}, middle {middle}.", self.chart.strips[self.row].label)
     }
 }
 
@@ -438,7 +257,8 @@ mod tests {
 
     use super::*;
     use crate::number::AxisQuantity;
-    use crate::scene::estimate_text_width;
+    use crate::scene::{ChartSize, estimate_text_width};
+    use crate::viewport::{ChartCursor, CursorNavigation, CursorStep};
 
     fn sample_chart() -> StripChart {
         let groups = ["n1", "n2"]
@@ -463,7 +283,7 @@ mod tests {
     }
 
     fn drawn_frame(c: &StripChart, view: &Viewport) -> PlotFrame {
-        c.draw(view, ChartSize::new(800.0, 300.0), &estimate_text_width).frame
+        Plot::from(c.clone()).draw(view, ChartSize::new(800.0, 300.0), &estimate_text_width).frame
     }
 
     #[test]
@@ -477,14 +297,11 @@ mod tests {
             for (client, p) in dots.iter().enumerate() {
                 view.cursor =
                     Some(ChartCursor { x: frame.x.to_value(p.x), y: Some(frame.y.to_value(p.y)) });
-                assert_eq!(
-                    c.dot_at_cursor(&view, &frame),
-                    Some(DotAtCursor { strip: row, client })
-                );
+                assert_eq!(Plot::from(c.clone()).item_index_at_cursor(&view, &frame), Some(client));
             }
         }
         view.cursor = Some(ChartCursor { x: frame.x.to_value(frame.plot.x + 1.0), y: Some(0.01) });
-        assert_eq!(c.dot_at_cursor(&view, &frame), None);
+        assert_eq!(Plot::from(c).item_index_at_cursor(&view, &frame), None);
     }
 
     #[test]
@@ -492,18 +309,18 @@ mod tests {
         let c = sample_chart();
         let mut view = Viewport::default();
         let frame = drawn_frame(&c, &view);
-        let mut seen = Vec::new();
+        let (plot, mut seen) = (Plot::from(c.clone()), Vec::new());
         for _ in 0..50 {
-            view.cursor = c.step_cursor(&view, &frame, CursorStep::Next);
-            seen.push(c.dot_at_cursor(&view, &frame).unwrap().client);
+            view.cursor = plot.step_cursor(&view, &frame, CursorStep::Next);
+            seen.push(plot.item_index_at_cursor(&view, &frame).unwrap());
         }
         let values: Vec<f64> = seen.iter().map(|e| c.strips[0].means[*e]).collect();
         assert!(values.windows(2).all(|w| w[0] <= w[1]), "{values:?}");
         seen.sort_unstable();
         seen.dedup();
         assert_eq!(seen.len(), 50);
-        view.cursor = c.step_cursor(&view, &frame, CursorStep::Down);
-        assert_eq!(c.dot_at_cursor(&view, &frame).unwrap().strip, 1);
+        view.cursor = plot.step_cursor(&view, &frame, CursorStep::Down);
+        assert_eq!(view.cursor.unwrap().y.unwrap().floor(), 1.0);
     }
 
     #[test]
@@ -529,8 +346,12 @@ mod tests {
         let view =
             Viewport { cursor: Some(ChartCursor { x: 2.0, y: Some(0.5) }), ..Viewport::default() };
         let frame = drawn_frame(&c, &view);
+        let plot = Plot::from(c);
         assert_eq!(
-            (c.dot_at_cursor(&view, &frame), c.step_cursor(&view, &frame, CursorStep::Down)),
+            (
+                plot.item_index_at_cursor(&view, &frame),
+                plot.step_cursor(&view, &frame, CursorStep::Down)
+            ),
             (None, None)
         );
     }

@@ -205,10 +205,9 @@ impl HtmlRenderer<'_> {
         self.chart_count += 1;
         let size =
             ChartSize::new(chart.static_width().map_or(width, |own| own.min(width)), panel.height);
-        let view = self.document.viewport_of(panel, &**chart);
+        let view = self.document.viewport_of(panel, chart);
         let scene = chart.draw(&view, size, &estimate_text_width).scene;
-        let Caption { title, legend, notes } =
-            Caption::new(&**chart, &view, &panel.keys, &panel.note);
+        let Caption { title, legend, notes } = Caption::new(chart, &view, &panel.keys, &panel.note);
         let id_prefix = format!("c{}", self.chart_count);
         let svg = svg::render_inline(&scene, &id_prefix, &chart.summary_text());
         html! {

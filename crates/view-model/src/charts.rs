@@ -22,15 +22,16 @@ pub(crate) mod value_axis;
 use std::sync::Arc;
 
 use fwit_analysis::run::view::Percentile;
-use fwit_chart::figure::{Chart, ChartError};
+use fwit_chart::figure::ChartError;
+use fwit_chart::plot::Plot;
 
 pub use self::measure::time_series_measure;
 
 /// A chart to show; `None` if there is nothing to draw.
-pub type OptionalChart = Option<Arc<dyn Chart>>;
+pub type OptionalChart = Option<Arc<Plot>>;
 
-pub(crate) fn some_chart(chart: impl Chart + 'static) -> OptionalChart {
-    Some(Arc::new(chart))
+pub(crate) fn some_chart(chart: impl Into<Plot>) -> OptionalChart {
+    Some(Arc::new(chart.into()))
 }
 
 pub(crate) struct ChartWithNote {

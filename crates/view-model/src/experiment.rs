@@ -151,7 +151,7 @@ pub(crate) fn pairs_chart(
     }
     let x_axis = ChartAxis { ticks, ..ChartAxis::linear("pairs", AxisQuantity::Count) };
     let chart = LineChart::from_curves(&format!("{title}, pair by pair"), x_axis, y_axis, curves)?;
-    Ok(Some(Arc::new(chart)))
+    Ok(Some(Arc::new(chart.into())))
 }
 
 /// Latency by percentile, with one curve per variant: the centre of the percentiles of its periods,

@@ -4,7 +4,8 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use fwit_chart::caption::Caption;
-use fwit_chart::figure::{Chart, DrawnChart};
+use fwit_chart::figure::DrawnChart;
+use fwit_chart::plot::Plot;
 use fwit_chart::scale::PlotFrame;
 use fwit_chart::scene::{ChartSize, Scene};
 use fwit_chart::svg;
@@ -36,7 +37,7 @@ pub struct PlotSize {
 /// The state of a figure, as signals.
 #[derive(Clone, Copy)]
 pub struct FigureSignals {
-    pub chart: Signal<Arc<dyn Chart>>,
+    pub chart: Signal<Arc<Plot>>,
     /// Zoom, cursor and hidden series. If the chart has no cursor of its own, this holds the shared
     /// one.
     pub view: Signal<Viewport>,
@@ -63,7 +64,7 @@ pub struct CanvasPlot {
 
 /// The picture on the data canvas, and the state that it was drawn from.
 struct CachedDrawing {
-    chart: Arc<dyn Chart>,
+    chart: Arc<Plot>,
     view: Viewport,
     size: ChartSize,
     theme: u32,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use fwit_chart::figure::Chart;
+use fwit_chart::plot::Plot;
 use fwit_chart::readout::LegendEntry;
 use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKeyboardKey, Viewport, apply_input};
 use fwit_view_model::page::request_filters::RequestFilters;
@@ -44,7 +44,7 @@ pub(super) struct FigureState {
 }
 
 impl FigureState {
-    pub fn new(chart: Signal<Arc<dyn Chart>>, shared: SharedChartState) -> FigureState {
+    pub fn new(chart: Signal<Arc<Plot>>, shared: SharedChartState) -> FigureState {
         let own_view = RwSignal::new(Viewport::default());
         let entries = Memo::new(move |_| chart.with(|chart| chart.legend()));
         let title = Memo::new(move |_| chart.with(|chart| chart.title().to_owned()));
@@ -86,9 +86,8 @@ impl FigureState {
         else {
             return;
         };
-        let next = chart.with_untracked(|chart| {
-            apply_input(&before, input, &frame, chart.as_ref() as &dyn Chart)
-        });
+        let next =
+            chart.with_untracked(|chart| apply_input(&before, input, &frame, chart.as_ref()));
         if next != before || self.own_view.with_untracked(|own| *own != next) {
             self.update_shared_state(&before, &next, input);
             self.own_view.set(next);

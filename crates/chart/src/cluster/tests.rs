@@ -39,7 +39,9 @@ fn chart_of(nodes: Vec<ClusterNode>, is_live: bool) -> ClusterChart {
 
 fn draw(chart: &ClusterChart, width: f64) -> Scene {
     let size = ChartSize::new(width, chart.height());
-    chart.draw(&Viewport::default(), size, &estimate_text_width).scene
+    Plot::from(chart.clone())
+        .draw(&crate::viewport::Viewport::default(), size, &estimate_text_width)
+        .scene
 }
 
 fn x_of(scene: &Scene, text: &str) -> Option<f64> {
@@ -115,7 +117,7 @@ fn nodes_keep_their_places_when_the_leader_changes() {
 fn the_text_has_every_figure() {
     let chart = chart_of(vec![node(0, 5, 6.8), node(1, 1, 0.8)], false);
     assert_eq!(
-        chart.summary_text().replace('\u{202f}', " "),
+        Plot::from(chart).summary_text().replace('\u{202f}', " "),
         "Cluster, 1.20 % stale reads. The leader serves all writes and some reads. \
          n1: leader, 5 clients, reads in 300.0 ms, 6.8 in progress on average, 10 % of requests. \
          n2: follower, 1 client, reads in 20.1 ms, 0.8 in progress on average, 10 % of requests, \

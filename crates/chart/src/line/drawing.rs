@@ -1,95 +1,88 @@
-//! Draws a line chart.
+//! The layers of a line chart that belong to no single series: its lines with their names, a
+//! reference level, and a neutral band.
+
+use std::sync::Arc;
 
 use super::LineChart;
 use super::series::{LineKind, LineSeries, PlottedSeries};
-use crate::axis::{self, CAPTION_HEIGHT_PX, PlotMargins};
+use crate::axis::{CAPTION_HEIGHT_PX, PlotMargins};
 use crate::color::{ColorName, Fill};
+use crate::cursor::nearest_index;
 use crate::decimate;
-use crate::event_track::EventTrack;
-use crate::figure::{Chart, DrawnChart};
-use crate::line_decorations::{
-    band_outline, error_bar_segments, isolated_points, spaced_marker_positions,
-};
+use crate::line_decorations::{isolated_points, spaced_marker_positions};
+use crate::number::format_change;
+use crate::plot::{Canvas, LabelledValues, Layer};
 use crate::scale::{PlotFrame, ScaleKind};
 use crate::scene::{
-    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, StrokeWidth,
+    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, SceneItem, Stroke, StrokeWidth,
     TextAnchor, TextBaseline, TextLabel, TextSize, text_item,
 };
 use crate::truncation::{truncate_distinctly, truncate_middle, truncate_to_width};
-use crate::viewport::{CursorNavigation, Viewport};
+use crate::viewport::{ChartCursor, Viewport};
 
 /// With at most this many points that stand for separate runs, each gets a marker.
 const MAX_POINTS_WITH_MARKERS: usize = 30;
 /// With more points than this, lines are one device pixel wide.
 const HAIRLINE_POINT_THRESHOLD: usize = 3000;
 
-impl LineChart {
-    /// Leaves at least the left margin and the caption height of `least`.
-    pub(crate) fn draw_within(
-        &self,
-        view: &Viewport,
-        size: ChartSize,
-        least: PlotMargins,
-        measure: MeasureText<'_>,
-    ) -> DrawnChart {
-        let track = EventTrack::new(&self.annotations);
-        let has_names = self.has_direct_labels() && self.named_series().count() > 1;
-        let names = self.named_series().map(|series| series.label.as_str());
-        let margins = PlotMargins {
-            min_left: track.name_width(measure).max(least.min_left),
-            right: if has_names { margin_for_names(names, size.width, measure) } else { 0.0 },
-            caption: least.caption.max(self.level.as_ref().map_or(0.0, |_| CAPTION_HEIGHT_PX)),
-            track: track.height(),
-        };
-        let LineChart { x_axis, y_axis, .. } = self;
-        let x_domain = view.visible_domain(self.x_domain());
-        let y_domain =
-            self.y_domain(view, x_domain, axis::plot_height(size, x_axis, y_axis, margins));
-        let (frame, items) =
-            axis::layout_xy_axes(size, x_axis, x_domain, y_axis, y_domain, margins, measure);
-        let mut scene = Scene { items, ..Scene::new(size) };
+pub(super) struct Lines(pub Arc<LineChart>);
 
-        let mut data = self.annotations.draw_highlights(&frame, false);
-        if let Some(level) = &self.level {
-            data.push(level.draw(&frame));
-            scene.items.extend(level.draw_caption(y_axis.kind, size, measure));
-        }
-        data.extend(self.neutral_band.iter().flat_map(|band| band.draw_background(&frame)));
-        data.extend(
-            self.visible_series(view).flat_map(|(_, series)| self.band_items(&series.data, &frame)),
-        );
-        let lines = Vec::from_iter(self.visible_series(view).map(|(_, series)| DrawnLine {
-            label: series.data.label.clone(),
-            color: series.data.color,
-            points: self.line_points(series, &frame),
-        }));
-        if has_names {
-            scene.items.extend(draw_line_names(&lines, frame.plot, margins.right, measure));
-        }
-        data.extend(self.line_items(view, lines, &frame));
-        scene.items.push(SceneItem::Clip { rect: axis::data_clip_rect(&frame, view), items: data });
-        scene.items.extend(track.draw(&frame, measure));
-        DrawnChart { scene, frame }
+impl Lines {
+    fn has_names(&self) -> bool {
+        self.0.names_its_lines() && self.0.named_series().count() > 1
+    }
+}
+
+impl Layer for Lines {
+    fn margins(&self, size: ChartSize, measure: MeasureText<'_>) -> PlotMargins {
+        let names = self.0.named_series().map(|series| series.label.as_str());
+        let right =
+            if self.has_names() { margin_for_names(names, size.width, measure) } else { 0.0 };
+        PlotMargins { right, ..PlotMargins::default() }
     }
 
-    fn band_items(&self, series: &LineSeries, frame: &PlotFrame) -> Option<SceneItem> {
-        let band = series.band.as_ref()?;
-        if self.has_error_bars {
-            let stroke = Stroke::solid(series.color, 1.0).with_alpha(0.7);
-            return Some(SceneItem::Segments {
-                ends: error_bar_segments(&self.x, band, frame),
-                stroke,
-            });
+    fn draw(&self, canvas: &mut Canvas) {
+        let Canvas { frame, view, size, measure, .. } = *canvas;
+        let lines = Vec::from_iter(self.0.visible_series(view).map(|(_, series)| DrawnLine {
+            label: series.data.label.clone(),
+            color: series.data.color,
+            points: self.0.line_points(series, frame),
+        }));
+        if self.has_names() {
+            let margin = self.margins(size, measure).right;
+            canvas.margins.extend(draw_line_names(&lines, frame.plot, margin, measure));
         }
-        let points = band_outline(&self.x, band, frame);
-        Some(SceneItem::Area { points, fill: Fill::translucent(series.color, 0.12) })
+        canvas.marks.extend(self.0.line_items(view, lines, frame));
+    }
+
+    fn values_at(&self, cursor: ChartCursor) -> LabelledValues {
+        match (&self.0.series[..], nearest_index(&self.0.points.x, cursor.x)) {
+            ([before, after], Some(at)) if self.0.shows_change => {
+                vec![("change".into(), format_change(before.data.y[at], after.data.y[at]))]
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn cells_at(&self, _: f64) -> LabelledValues {
+        Vec::new()
+    }
+}
+
+impl LineChart {
+    fn visible_series<'a>(
+        &'a self,
+        view: &'a Viewport,
+    ) -> impl Iterator<Item = (usize, &'a PlottedSeries)> {
+        self.series.iter().enumerate().filter(|(index, _)| view.is_series_visible(*index))
     }
 
     fn line_points(&self, series: &PlottedSeries, frame: &PlotFrame) -> Vec<PixelPoint> {
         match &series.path {
-            Some(path) => {
-                path.iter().map(|n| frame.to_pixel_point(self.x[*n], series.data.y[*n])).collect()
-            }
+            Some(path) => path
+                .iter()
+                .map(|n| frame.to_pixel_point(self.points.x[*n], series.data.y[*n]))
+                .collect(),
             None => self.series_points(&series.data, frame),
         }
     }
@@ -101,7 +94,7 @@ impl LineChart {
         frame: &PlotFrame,
     ) -> Vec<PixelPoint> {
         let mut drawable = points.iter().copied().filter(|point| point.is_drawable());
-        let is_of_runs = !self.x_labels.is_empty() && points.len() <= MAX_POINTS_WITH_MARKERS;
+        let is_of_runs = !self.points.labels.is_empty() && points.len() <= MAX_POINTS_WITH_MARKERS;
         if !self.series[series].is_named() {
             return Vec::new();
         }
@@ -109,7 +102,7 @@ impl LineChart {
             return drawable.collect();
         }
         let mut marked = isolated_points(points);
-        if !self.has_direct_labels() {
+        if !self.names_its_lines() {
             marked.extend(spaced_marker_positions(points, frame, series));
         } else {
             marked.extend(drawable.next_back());
@@ -120,10 +113,10 @@ impl LineChart {
     /// The line of a series, interrupted at the breaks.
     pub(super) fn series_points(&self, s: &LineSeries, frame: &PlotFrame) -> Vec<PixelPoint> {
         let mut points = Vec::with_capacity((frame.plot.w as usize * 4).min(s.y.len()) + 2);
-        let ends = self.breaks.iter().copied().chain([self.x.len()]);
+        let ends = self.breaks.iter().copied().chain([self.points.x.len()]);
         let mut from = 0;
         for to in ends {
-            let x = self.x.get(from..to);
+            let x = self.points.x.get(from..to);
             let y = s.y.get(from..to);
             if let (Some(x), Some(y)) = (x, y) {
                 if !points.is_empty() {
@@ -134,33 +127,6 @@ impl LineChart {
             from = to;
         }
         points
-    }
-
-    /// A marker on each visible series, at the position with this index.
-    pub(super) fn cursor_markers(
-        &self,
-        view: &Viewport,
-        position: usize,
-        frame: &PlotFrame,
-    ) -> Vec<SceneItem> {
-        let x = self.x[position];
-        if !frame.x.contains(x) {
-            return Vec::new();
-        }
-        let mut items = Vec::new();
-        for (_, series) in self.visible_series(view) {
-            let point = frame.to_pixel_point(x, series.data.y[position]);
-            if point.is_drawable() && frame.plot.contains(point) {
-                items.push(SceneItem::Markers {
-                    points: vec![point],
-                    shape: series.marker,
-                    radius: 4.5,
-                    fill: Fill::solid(series.data.color),
-                    hollow: false,
-                });
-            }
-        }
-        items
     }
 
     /// `lines` are those of the visible series.
@@ -362,14 +328,20 @@ pub struct Level {
     pub is_band: bool,
 }
 
-impl Level {
-    /// The line or the band in the plot.
-    fn draw(&self, frame: &PlotFrame) -> SceneItem {
-        let plot = frame.plot;
-        let y = frame.y.to_px(self.value).clamp(plot.y, plot.bottom());
-        self.draw_in(Rect::from_corners(plot.x, y, plot.right(), plot.bottom()))
+impl Layer for Level {
+    fn margins(&self, _: ChartSize, _: MeasureText<'_>) -> PlotMargins {
+        PlotMargins { caption: CAPTION_HEIGHT_PX, ..PlotMargins::default() }
     }
 
+    fn draw(&self, canvas: &mut Canvas) {
+        let PlotFrame { plot, y: scale, .. } = *canvas.frame;
+        let y = scale.to_px(self.value).clamp(plot.y, plot.bottom());
+        canvas.marks.push(self.draw_in(Rect::from_corners(plot.x, y, plot.right(), plot.bottom())));
+        canvas.margins.extend(self.draw_caption(scale.kind(), canvas.size, canvas.measure));
+    }
+}
+
+impl Level {
     /// A sample of the level and its name, above the plot at the right.
     fn draw_caption(
         &self,
@@ -414,6 +386,12 @@ pub struct NeutralBand {
     pub limits: Vec<[f64; 2]>,
     pub color_below: ColorName,
     pub color_above: ColorName,
+}
+
+impl Layer for NeutralBand {
+    fn draw(&self, canvas: &mut Canvas) {
+        canvas.marks.extend(self.draw_background(canvas.frame));
+    }
 }
 
 impl NeutralBand {

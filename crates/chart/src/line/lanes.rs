@@ -1,20 +1,21 @@
 //! Rates over time with one lane for each run, so that their outages and errors don't overlap.
 
+use std::sync::Arc;
+
+use super::series::SeriesLayer;
 use super::{LineChart, LineSeries};
 use crate::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
-use crate::axis::{self, LABEL_GAP_PX, RIGHT_MARGIN_PX};
+use crate::axis::{self, LABEL_GAP_PX, PlotMargins};
 use crate::color::{ColorName, Fill};
-use crate::event_track::EventTrack;
-use crate::figure::{Chart, ChartError, ChartTable, DrawnChart};
-use crate::legend::LegendEntry;
-use crate::readout::CursorReadout;
+use crate::figure::ChartError;
+use crate::plot::{Canvas, Layer, Layout, Plot};
 use crate::scale::{AxisScale, PlotFrame, ScaleKind};
 use crate::scene::{
-    ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor, TextBaseline,
+    ChartSize, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline,
     TextLabel, TextSize, text_item,
 };
 use crate::truncation::truncate_middle;
-use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+use crate::viewport::Viewport;
 
 /// The height that each lane adds to a chart with one.
 const LANE_HEIGHT_PX: f64 = 56.0;
@@ -41,46 +42,66 @@ pub struct Lane {
     pub events: Vec<HighlightedRange>,
 }
 
-#[derive(Clone, Debug)]
-pub struct LaneChart {
-    /// Has the rates and the errors of all lanes, and the events that they share.
-    lines: LineChart,
-    lanes: Vec<Lane>,
+/// `empty` has the periods, the axes and the common events, but no series.
+///
+/// # Errors
+/// A lane does not have one value for each period.
+pub fn lane_plot(empty: LineChart, lanes: Vec<Lane>) -> Result<Plot, ChartError> {
+    let mut lines = empty;
+    for lane in &lanes {
+        lines = lines.with_series(lane.rates.clone())?;
+    }
+    for lane in lanes.iter().filter(|lane| lane.errors.iter().any(|per_s| *per_s > 0.0)) {
+        lines = lines.with_series(LineSeries {
+            label: format!("{}, errors", lane.rates.label),
+            color: ColorName::Bad,
+            y: lane.errors[..].into(),
+            band: None,
+        })?;
+    }
+    let values = lines.series.iter().flat_map(|series| series.data.y.iter().copied());
+    let [_, highest] = lines.y_axis.nice_domain([0.0, values.fold(1.0, f64::max)], 200.0);
+    let (lines, count) = (Arc::new(lines), lanes.len());
+    let mut plot = lines.empty_plot(Layout::Lanes);
+    plot.names_series = true;
+    plot.size_limits.extra_height = LANE_HEIGHT_PX * count.saturating_sub(1) as f64;
+    let layer = |(index, lane)| LaneLayer { lines: lines.clone(), lane, index, count, highest };
+    Ok(plot
+        .with_layers(SeriesLayer::all(&lines, false))
+        .with_layers(lanes.into_iter().enumerate().map(layer)))
 }
 
-impl LaneChart {
-    /// `empty` has the periods, the axes and the common events, but no series.
-    ///
-    /// # Errors
-    /// A lane does not have one value for each period.
-    pub fn new(empty: LineChart, lanes: Vec<Lane>) -> Result<LaneChart, ChartError> {
-        let mut lines = empty;
-        for lane in &lanes {
-            lines = lines.with_series(lane.rates.clone())?;
-        }
-        for lane in lanes.iter().filter(|lane| lane.errors.iter().any(|per_s| *per_s > 0.0)) {
-            lines = lines.with_series(LineSeries {
-                label: format!("{}, errors", lane.rates.label),
-                color: ColorName::Bad,
-                y: lane.errors[..].into(),
-                band: None,
-            })?;
-        }
-        Ok(LaneChart { lines, lanes })
-    }
-
+struct LaneLayer {
+    /// Has the rates and the errors of all lanes.
+    lines: Arc<LineChart>,
+    lane: Lane,
+    /// From the top.
+    index: usize,
+    count: usize,
     /// The upper end of all lanes' scales.
-    fn highest_rate(&self) -> f64 {
-        let values = self.lines.series.iter().flat_map(|series| series.data.y.iter().copied());
-        let [_, high] = self.lines.y_axis.nice_domain([0.0, values.fold(1.0, f64::max)], 200.0);
-        high
+    highest: f64,
+}
+
+impl LaneLayer {
+    fn highest_label(&self) -> String {
+        format!("{}/s", self.highest)
     }
 
-    fn draw_lane(&self, lane: &Lane, frame: &PlotFrame, view: &Viewport) -> SceneItem {
+    /// Its name, and the width that this takes.
+    fn name(&self, size: ChartSize, measure: MeasureText<'_>) -> (String, f64) {
+        let max_width =
+            size.width * if has_names_beside(size) { MAX_NAME_WIDTH_SHARE } else { 0.5 };
+        let name = truncate_middle(&self.lane.rates.label, TextSize::Strong, max_width, measure);
+        let width = measure(&name, TextSize::Strong) + LABEL_GAP_PX;
+        (name, width)
+    }
+
+    fn draw_lane(&self, frame: &PlotFrame, view: &Viewport) -> SceneItem {
+        let lane = &self.lane;
         let events = TimeAnnotations { highlights: lane.events.clone() };
         let mut items = events.draw_highlights(frame, false);
         items.push(SceneItem::Rects {
-            rects: self.error_bars(lane, frame),
+            rects: self.error_bars(frame),
             fill: Fill::solid(ColorName::Bad),
         });
         let points = self.lines.series_points(&lane.rates, frame);
@@ -89,8 +110,8 @@ impl LaneChart {
     }
 
     /// Those that are visible.
-    fn error_bars(&self, lane: &Lane, frame: &PlotFrame) -> Vec<Rect> {
-        let periods = self.lines.periods.iter().zip(&lane.errors);
+    fn error_bars(&self, frame: &PlotFrame) -> Vec<Rect> {
+        let periods = self.lines.points.periods.iter().zip(&self.lane.errors);
         let bars = periods.filter(|(_, per_s)| **per_s > 0.0).map(|(period, per_s)| {
             let [left, right] = period.map(|end| frame.x.to_px(end));
             let width = (right - left - 1.0).clamp(MIN_ERROR_BAR_SIZE_PX, MAX_ERROR_BAR_WIDTH_PX);
@@ -102,20 +123,19 @@ impl LaneChart {
     }
 
     /// After the last bar, or else before the first.
-    fn errors_label(
-        &self,
-        lane: &Lane,
-        frame: &PlotFrame,
-        measure: MeasureText<'_>,
-    ) -> Option<SceneItem> {
-        let bars = self.error_bars(lane, frame);
-        let width = measure(&lane.errors_label, TextSize::Strong);
+    fn errors_label(&self, frame: &PlotFrame, measure: MeasureText<'_>) -> Option<SceneItem> {
+        let bars = self.error_bars(frame);
+        let width = measure(&self.lane.errors_label, TextSize::Strong);
         let places = [bars.last()?.right() + LABEL_GAP_PX, bars.first()?.x - LABEL_GAP_PX - width];
         let x =
             places.into_iter().find(|x| *x >= frame.plot.x && x + width <= frame.plot.right())?;
         let at = PixelPoint::new(x, frame.plot.bottom() - LABEL_GAP_PX - 1.0);
-        Some(strong_text(at, lane.errors_label.clone(), ColorName::Bad))
+        Some(strong_text(at, self.lane.errors_label.clone(), ColorName::Bad))
     }
+}
+
+fn has_names_beside(size: ChartSize) -> bool {
+    size.width >= MIN_WIDTH_FOR_NAMES_BESIDE_PX
 }
 
 fn strong_text(position: PixelPoint, text: String, color: ColorName) -> SceneItem {
@@ -171,120 +191,39 @@ fn scale_items(plot: Rect, highest_label: &str) -> Vec<SceneItem> {
     items
 }
 
-impl CursorNavigation for LaneChart {
-    fn x_domain(&self) -> [f64; 2] {
-        self.lines.x_domain()
+impl Layer for LaneLayer {
+    fn margins(&self, size: ChartSize, measure: MeasureText<'_>) -> PlotMargins {
+        let name_width = if has_names_beside(size) { self.name(size, measure).1 } else { 0.0 };
+        let scale_width = measure(&self.highest_label(), TextSize::Small) + LABEL_GAP_PX;
+        PlotMargins { min_left: name_width + scale_width, ..PlotMargins::default() }
     }
 
-    fn step_cursor(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        step: CursorStep,
-    ) -> Option<ChartCursor> {
-        self.lines.step_cursor(view, frame, step)
-    }
-
-    fn extend_to_periods(&self, range: [f64; 2]) -> [f64; 2] {
-        self.lines.extend_to_periods(range)
-    }
-}
-
-impl Chart for LaneChart {
-    fn title(&self) -> &str {
-        self.lines.title()
-    }
-
-    fn summary_text(&self) -> String {
-        let mut text = self.lines.summary_text();
-        for lane in &self.lanes {
-            for event in &lane.events {
-                let time = self.lines.x_axis.format_value(event.from);
-                text += &format!(" {}, at {time}: {}.", lane.rates.label, event.label);
-            }
-        }
-        text
-    }
-
-    fn legend(&self) -> Vec<LegendEntry> {
-        self.lines.legend()
-    }
-
-    fn has_direct_labels(&self) -> bool {
-        true
-    }
-
-    fn extra_height(&self) -> f64 {
-        self.lines.extra_height() + LANE_HEIGHT_PX * self.lanes.len().saturating_sub(1) as f64
-    }
-
-    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        let LineChart { x_axis, annotations, .. } = &self.lines;
-        let track = EventTrack::new(annotations);
-        let highest = self.highest_rate();
-        let highest_label = format!("{highest}/s");
-        let has_names_beside = size.width >= MIN_WIDTH_FOR_NAMES_BESIDE_PX;
-        let max_name_width = size.width * if has_names_beside { MAX_NAME_WIDTH_SHARE } else { 0.5 };
-        let names = Vec::from_iter(self.lanes.iter().map(|lane| {
-            truncate_middle(&lane.rates.label, TextSize::Strong, max_name_width, measure)
-        }));
-        let name_width = |name: &String| measure(name, TextSize::Strong) + LABEL_GAP_PX;
-        let names_width = names.iter().filter(|_| has_names_beside).map(name_width);
-        let scale_width = measure(&highest_label, TextSize::Small) + LABEL_GAP_PX;
-        let left = (names_width.fold(0.0, f64::max) + scale_width).max(track.name_width(measure));
-
-        let bottom = size.height - track.height() - x_axis.bottom_margin_px();
-        let plot = Rect::new(left.ceil(), 0.0, size.width - left - RIGHT_MARGIN_PX, bottom);
-        let x_domain = view.visible_domain(self.x_domain());
-        let frame_of = |plot: Rect| PlotFrame {
-            plot,
-            x: AxisScale::new(x_axis.kind, x_domain, [plot.x, plot.right()]),
-            y: AxisScale::new(ScaleKind::Linear, [0.0, highest], [plot.bottom(), plot.y]),
+    fn draw(&self, canvas: &mut Canvas) {
+        let Canvas { frame: &PlotFrame { plot: all, x, .. }, view, size, measure, .. } = *canvas;
+        let pitch = all.h / self.count as f64;
+        let top = all.y + pitch * self.index as f64 + CAPTION_HEIGHT_PX;
+        let plot = Rect::new(all.x, top, all.w, pitch - CAPTION_HEIGHT_PX);
+        let y = AxisScale::new(ScaleKind::Linear, [0.0, self.highest], [plot.bottom(), plot.y]);
+        let frame = PlotFrame { plot, x, y };
+        let (name, name_width) = self.name(size, measure);
+        let (name_at, free_from) = if has_names_beside(size) {
+            (PixelPoint::new(0.0, top + plot.h / 2.0), plot.x)
+        } else {
+            (PixelPoint::new(plot.x, top - CAPTION_RISE_PX), plot.x + name_width)
         };
-        let frame = frame_of(plot);
-        let mut scene = Scene::new(size);
-        axis::draw_x_axis(&frame, x_axis, size, track.height(), measure, &mut scene.items);
-        scene.items.extend(annotations.draw_highlights(&frame, false));
-
-        let pitch = plot.h / self.lanes.len().max(1) as f64;
-        for (index, (lane, name)) in self.lanes.iter().zip(names).enumerate() {
-            let y = plot.y + pitch * index as f64 + CAPTION_HEIGHT_PX;
-            let own = frame_of(Rect::new(plot.x, y, plot.w, pitch - CAPTION_HEIGHT_PX));
-            let (name_at, free_from) = if has_names_beside {
-                (PixelPoint::new(0.0, y + own.plot.h / 2.0), plot.x)
-            } else {
-                (PixelPoint::new(plot.x, y - CAPTION_RISE_PX), plot.x + name_width(&name))
-            };
-            scene.items.extend(scale_items(own.plot, &highest_label));
-            scene.items.push(self.draw_lane(lane, &own, view));
-            scene.items.push(strong_text(name_at, name, lane.rates.color));
-            scene.items.extend(event_labels(lane, &own, free_from, measure));
-            scene.items.extend(self.errors_label(lane, &own, measure));
-        }
-        scene.items.extend(track.draw(&frame, measure));
-        DrawnChart { scene, frame }
+        canvas.margins.extend(scale_items(plot, &self.highest_label()));
+        canvas.margins.push(self.draw_lane(&frame, view));
+        canvas.margins.push(strong_text(name_at, name, self.lane.rates.color));
+        canvas.margins.extend(event_labels(&self.lane, &frame, free_from, measure));
+        canvas.margins.extend(self.errors_label(&frame, measure));
     }
 
-    fn draw_overlay(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        size: ChartSize,
-        _: MeasureText<'_>,
-    ) -> Scene {
-        let mut scene = Scene::new(size);
-        axis::draw_selection(view, frame, &mut scene.items);
-        let position = self.lines.index_at_cursor(view);
-        scene.items.extend(position.and_then(|at| axis::cursor_line(frame, self.lines.x[at])));
-        scene
-    }
-
-    fn readout(&self, view: &Viewport, frame: &PlotFrame) -> CursorReadout {
-        self.lines.readout(view, frame)
-    }
-
-    fn data_table(&self) -> ChartTable<'_> {
-        self.lines.data_table()
+    fn describe(&self) -> String {
+        let sentences = self.lane.events.iter().map(|event| {
+            let time = self.lines.x_axis.format_value(event.from);
+            format!("{}, at {time}: {}.", self.lane.rates.label, event.label)
+        });
+        Vec::from_iter(sentences).join(" ")
     }
 }
 
@@ -321,7 +260,7 @@ mod tests {
         let rates = ChartAxis::linear("requests", AxisQuantity::PerSecond);
         let empty = LineChart::over_periods("Rates", ChartAxis::time(0.0), rates, periods).unwrap();
         let lanes = vec![lane("timeout 10 s", 5.0), lane("timeout 1 s", 3.0)];
-        let chart = LaneChart::new(empty, lanes).unwrap();
+        let chart = lane_plot(empty, lanes).unwrap();
         for width in [380.0, 1_200.0] {
             let size = ChartSize::new(width, 172.0 + chart.extra_height());
             let scene =

@@ -449,6 +449,6 @@ fn the_picture_of_a_small_chart_names_its_percentile() {
     let board = run_document(&run, filters).board;
     let panel = board[0].chart.as_ref().unwrap();
     let chart = panel.chart.clone().unwrap().unwrap();
-    let title = panel.caption(&*chart, &Default::default()).title;
+    let title = panel.caption(&chart, &Default::default()).title;
     assert!(title.ends_with(" (p95)"), "{title}");
 }

@@ -10,7 +10,7 @@ use fwit_analysis::run::view::{
     PerSecondView, RunFile, RunView, TimelineEvent, TimelineEventKind, WriteGap,
 };
 use fwit_chart::color::ColorName;
-use fwit_chart::figure::Chart;
+use fwit_chart::plot::Plot;
 use fwit_chart::scene::{ChartSize, Rect, estimate_text_width};
 use fwit_chart::stacked_bars::{BarPart, StackedBar, StackedBarChart};
 use fwit_chart::viewport::Viewport;
@@ -90,7 +90,7 @@ impl Generator {
 
 /// No text may overlap another or be cut off, and a plot over time has none inside.
 fn find_text_problems(
-    chart: &dyn Chart,
+    chart: &Plot,
     view: &Viewport,
     size: ChartSize,
     has_bare_plot: bool,
@@ -165,7 +165,7 @@ fn no_text_of_a_result_overlaps_or_is_cut_off() {
                     is_log,
                     ..EnlargedView::default()
                 };
-                let chart: Arc<dyn Chart> = explore(explorer, &view).unwrap().chart;
+                let chart: Arc<Plot> = explore(explorer, &view).unwrap().chart;
                 let range = [None, Some([2.0, 4.0]), Some([4.0, 10.0]), Some([10.0, 11.0])]
                     [generator.below(4)];
                 let view = Viewport { range, ..Viewport::default() };
@@ -193,7 +193,7 @@ fn no_text_of_stacked_bars_overlaps_or_is_cut_off() {
         };
         let chart = StackedBarChart { title: "parts".into(), bars: vec![bar(), bar()] };
         let size = ChartSize::new(352.0, chart.height());
-        let problems = find_text_problems(&chart, &Viewport::default(), size, false);
+        let problems = find_text_problems(&chart.into(), &Viewport::default(), size, false);
         assert!(problems.is_empty(), "seed {seed}: {problems:?}");
     }
 }

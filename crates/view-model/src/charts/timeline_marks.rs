@@ -136,6 +136,7 @@ mod tests {
     use fwit_analysis::run::sample::sample_run_file;
     use fwit_analysis::run::summary::build_run_view;
     use fwit_analysis::run::view::{NodeMetricSeries, ServerMetrics};
+    use fwit_chart::viewport::CursorNavigation;
 
     use super::*;
     use crate::charts::concurrency::concurrency_chart;

@@ -7,7 +7,7 @@ use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
 use fwit_analysis::run::view::{OperationKind, Percentile};
 use fwit_chart::caption::Caption;
-use fwit_chart::figure::Chart;
+use fwit_chart::plot::Plot;
 use fwit_chart::readout::LegendEntry;
 use fwit_chart::viewport::Viewport;
 use fwit_quantities::sides::Sides;
@@ -289,7 +289,7 @@ pub enum ChartSync {
 
 impl ChartPanel {
     /// For a picture of `chart` alone, which is its own in this `view`.
-    pub fn caption(&self, chart: &dyn Chart, view: &Viewport) -> Caption {
+    pub fn caption(&self, chart: &Plot, view: &Viewport) -> Caption {
         let mut caption = Caption::new(chart, view, &self.keys, &self.note);
         if let Some(percentile) = self.percentile {
             caption.title += &format!(" ({})", percentile_label(percentile));

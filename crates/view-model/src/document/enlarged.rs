@@ -1,6 +1,6 @@
 //! Applies the reader's enlarged chart and hidden series to a document.
 
-use fwit_chart::figure::Chart;
+use fwit_chart::plot::Plot;
 use fwit_chart::viewport::Viewport;
 
 use super::{BoardColumn, ChartPanel, ChartSync, Document};
@@ -48,7 +48,7 @@ impl Document {
     }
 
     /// What the reader sees of `chart`, which is that of `panel`.
-    pub fn viewport_of(&self, panel: &ChartPanel, chart: &dyn Chart) -> Viewport {
+    pub fn viewport_of(&self, panel: &ChartPanel, chart: &Plot) -> Viewport {
         let names = self.hidden_series.get(chart.title()).map_or(&[][..], Vec::as_slice);
         let hidden = chart.legend().into_iter().filter(|entry| names.contains(&entry.label));
         Viewport {

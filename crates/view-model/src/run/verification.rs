@@ -11,7 +11,7 @@ use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::number::{AxisQuantity, format_run_time};
 use fwit_chart::readout::LegendEntry;
-use fwit_chart::spans::{SpanChartBar, TimelineChart};
+use fwit_chart::spans::{SpanChartBar, timeline_plot};
 use fwit_plan::plan::validate_plan;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, Operation, OperationKind};
 use fwit_quantities::units::Micros;
@@ -352,7 +352,7 @@ pub(crate) fn operation_timeline_chart(
     let axis = ChartAxis::linear("time", AxisQuantity::Elapsed);
     let title = format!("Operations on the key {}", contradiction.key);
     let summary = describe_contradiction(contradiction);
-    TimelineChart::new(&title, &summary, axis, rows, bars, legend).map(some_chart)
+    timeline_plot(&title, &summary, axis, rows, bars, legend).map(some_chart)
 }
 
 fn value_color(value: &str) -> ColorName {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartTable;
 use fwit_chart::number::{AxisQuantity, format_change};
-use fwit_chart::range_chart::PeriodDetails;
+use fwit_chart::plot::PeriodDetails;
 use fwit_chart::range_panel::{ChangeBar, Distribution, DistributionBucket, RangePanel};
 use fwit_chart::readout::LegendSymbol;
 use fwit_chart::scene::MarkerShape;

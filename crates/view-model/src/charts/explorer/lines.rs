@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
-use fwit_chart::figure::{Chart, ChartError};
+use fwit_chart::figure::ChartError;
 use fwit_chart::line::{LineChart, LineSeries, SeriesStyle};
 use fwit_chart::line_decorations::NeutralBand;
 use fwit_chart::number::AxisQuantity;
-use fwit_chart::range_chart::RangeChart;
+use fwit_chart::plot::Plot;
 use fwit_chart::readout::{LegendEntry, LegendSymbol};
 use fwit_chart::scale::ScaleKind;
 use fwit_chart::scene::DashPattern;
@@ -27,7 +27,7 @@ const DEFAULT_CHANGE_EXTENT: [f64; 2] = [-0.05, 0.05];
 
 #[derive(Clone)]
 pub struct ExploredChart {
-    pub chart: Arc<dyn Chart>,
+    pub chart: Arc<Plot>,
     /// Explain its dashes and bands.
     pub keys: Vec<LegendEntry>,
     pub offers_difference: bool,
@@ -59,7 +59,7 @@ pub fn explore(
     };
     let keys = list_keys(explorer, &samples, shows_difference.then_some(limits));
     let details = Details { explorer: explorer.clone(), samples, limits, shows_difference };
-    let chart = RangeChart { lines, y_caption, details: Box::new(details) };
+    let chart = Plot::from(lines).with_range_details(y_caption, Box::new(details));
     Ok(ExploredChart {
         chart: Arc::new(chart),
         keys,

@@ -3,8 +3,8 @@
 use fwit_analysis::run::sample::sample_run_file;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{RunFile, TimelineEvent, TimelineEventKind};
-use fwit_chart::figure::Chart;
 use fwit_chart::number::AxisQuantity;
+use fwit_chart::plot::Plot;
 use fwit_chart::scale::PlotFrame;
 use fwit_chart::scene::{ChartSize, PixelPoint, estimate_text_width};
 use fwit_chart::tooltip::{Tooltip, TooltipCell};
@@ -40,7 +40,7 @@ fn enlarged(files: &[RunFile], view: EnlargedView) -> (ExploredChart, PlotFrame)
     (explored, frame)
 }
 
-fn tooltip_at(chart: &dyn Chart, frame: &PlotFrame, t_s: f64) -> Tooltip {
+fn tooltip_at(chart: &Plot, frame: &PlotFrame, t_s: f64) -> Tooltip {
     chart.tooltip(
         &Viewport { cursor: Some(ChartCursor { x: t_s, y: None }), ..Viewport::default() },
         frame,
@@ -48,7 +48,7 @@ fn tooltip_at(chart: &dyn Chart, frame: &PlotFrame, t_s: f64) -> Tooltip {
 }
 
 fn after_inputs(
-    chart: &dyn Chart,
+    chart: &Plot,
     frame: &PlotFrame,
     from: &Viewport,
     inputs: &[ChartInput],

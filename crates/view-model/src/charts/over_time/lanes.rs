@@ -3,7 +3,7 @@
 use fwit_chart::annotations::{HighlightKind, HighlightedRange};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
-use fwit_chart::line::{Lane, LaneChart, LineSeries};
+use fwit_chart::line::{Lane, LineSeries, lane_plot};
 use fwit_chart::number::AxisQuantity;
 
 use super::{ChartedQuantity, ChartedRun, NEW_LEADER_ROW, TimeCharts, list_new_leaders};
@@ -25,7 +25,7 @@ impl TimeCharts<'_> {
         let lanes = self.runs.iter().map(|run| self.lane(run)).collect();
         let chart = self
             .build_chart("Successful requests", ChartedQuantity::Errors, axis, &[])
-            .and_then(|empty| LaneChart::new(empty.with_annotations(common), lanes));
+            .and_then(|empty| lane_plot(empty.with_annotations(common), lanes));
         ChartWithNote::new(chart.map(some_chart), self.ignored_filter_notes().join(" "))
     }
 

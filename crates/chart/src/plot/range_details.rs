@@ -1,20 +1,20 @@
-//! An enlarged chart over time. The reader selects a range in it, and a panel beside the plot shows
-//! that range in detail.
+//! The details of an enlarged plot over time. The reader selects a range in it, and a panel beside the
+//! plot shows that range.
 
+use std::ops::Range;
+
+use super::{LabelledValues, Layout, Plot};
 use crate::axis::{self, CAPTION_HEIGHT_PX, PlotMargins};
 use crate::color::{ColorName, Fill};
-use crate::figure::{Chart, ChartTable, DrawnChart};
-use crate::legend::LegendEntry;
-use crate::line::LineChart;
+use crate::figure::{ChartTable, DrawnChart};
 use crate::range_panel::{PanelLayout, RangePanel};
-use crate::readout::CursorReadout;
 use crate::scale::PlotFrame;
 use crate::scene::{
     ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor, TextBaseline,
     TextLabel, TextSize, text_item,
 };
 use crate::tooltip::{Tooltip, TooltipCell, TooltipRow};
-use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+use crate::viewport::Viewport;
 
 /// In a narrower chart, the panel is below the plot.
 const MIN_SIDE_BY_SIDE_WIDTH_PX: f64 = 640.0;
@@ -28,49 +28,68 @@ const PANEL_LABELS_HEIGHT_PX: f64 = 24.0;
 /// Keeps the strip clear of the caption above the y axis.
 const MIN_LEFT_MARGIN_PX: f64 = 60.0;
 
-/// What a [`RangeChart`] shows of its periods.
+/// What an enlarged plot shows of its periods.
 pub trait PeriodDetails: Send + Sync {
     /// The values of the period with this index.
     fn tooltip(&self, period: usize) -> Tooltip;
 
     /// `periods` is not empty.
-    fn panel(&self, periods: std::ops::Range<usize>) -> RangePanel;
+    fn panel(&self, periods: Range<usize>) -> RangePanel;
 
     /// The figures of these periods, as text.
-    fn describe(&self, periods: std::ops::Range<usize>) -> String;
+    fn describe(&self, periods: Range<usize>) -> String;
 
     fn data_table(&self) -> ChartTable<'_>;
 }
 
-pub struct RangeChart {
-    /// Must come from [`LineChart::over_periods`].
-    pub lines: LineChart,
-    /// Says what the top of the y axis means, such as `slower`. Empty on a log scale.
-    pub y_caption: &'static str,
-    pub details: Box<dyn PeriodDetails>,
+pub(super) struct RangeDetails {
+    y_caption: &'static str,
+    periods: Box<dyn PeriodDetails>,
 }
 
-impl std::fmt::Debug for RangeChart {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("RangeChart").field("lines", &self.lines).finish_non_exhaustive()
+/// Some consecutive periods of a plot.
+pub(super) struct Periods {
+    indices: Range<usize>,
+    /// From the start of the first to the end of the last.
+    pub extent: [f64; 2],
+}
+
+impl Plot {
+    /// For lines [over periods](crate::line::LineChart::over_periods). `y_caption` says what the top
+    /// of the y axis means, such as `slower`, and is empty on a log scale.
+    #[must_use]
+    pub fn with_range_details(
+        self,
+        y_caption: &'static str,
+        periods: Box<dyn PeriodDetails>,
+    ) -> Plot {
+        Plot { range_details: Some(RangeDetails { y_caption, periods }), ..self }
     }
-}
 
-impl RangeChart {
-    fn extent_of(&self, periods: &std::ops::Range<usize>) -> [f64; 2] {
-        let [start, _] = self.lines.periods()[periods.start];
-        let [_, end] = self.lines.periods()[periods.end - 1];
-        [start, end]
+    /// The figures of the selected range. Empty for a plot without such details.
+    pub fn describe_range(&self, view: &Viewport) -> String {
+        let describe = |(details, shown): (&RangeDetails, Periods)| {
+            format!(
+                "{}: {}",
+                self.x_axis.format_range(shown.extent),
+                details.periods.describe(shown.indices)
+            )
+        };
+        self.range_details.as_ref().zip(self.shown_periods(view)).map(describe).unwrap_or_default()
+    }
+
+    pub(super) fn periods_in(&self, range: [f64; 2]) -> Option<Periods> {
+        let points = self.stops.points()?;
+        let indices = points.indices_in(range)?;
+        let extent =
+            [points.periods.get(indices.start)?[0], points.periods.get(indices.end - 1)?[1]];
+        Some(Periods { indices, extent })
     }
 
     /// The selected periods, or else the visible ones.
-    fn shown_periods(&self, view: &Viewport) -> Option<std::ops::Range<usize>> {
-        let selected = view.range.and_then(|range| self.lines.indices_in(range));
-        selected.or_else(|| self.lines.indices_in(view.visible_domain(self.x_domain())))
-    }
-
-    fn format_range(&self, range: [f64; 2]) -> String {
-        self.lines.x_axis().format_range(range)
+    fn shown_periods(&self, view: &Viewport) -> Option<Periods> {
+        let selected = view.range.and_then(|range| self.periods_in(range));
+        selected.or_else(|| self.periods_in(view.visible_domain(self.x_domain)))
     }
 }
 
@@ -90,51 +109,18 @@ fn panel_plot(size: ChartSize, lines_size: ChartSize, lines_plot: Rect) -> Rect 
     }
 }
 
-impl CursorNavigation for RangeChart {
-    fn x_domain(&self) -> [f64; 2] {
-        self.lines.x_domain()
-    }
-
-    fn step_cursor(
+impl RangeDetails {
+    pub fn draw(
         &self,
+        plot: &Plot,
         view: &Viewport,
-        frame: &PlotFrame,
-        step: CursorStep,
-    ) -> Option<ChartCursor> {
-        self.lines.step_cursor(view, frame, step)
-    }
-
-    fn snap_range(&self, [from, to]: [f64; 2]) -> Option<[f64; 2]> {
-        Some(self.extent_of(&self.lines.indices_in([from, to.max(from.next_up())])?))
-    }
-}
-
-impl Chart for RangeChart {
-    fn title(&self) -> &str {
-        self.lines.title()
-    }
-
-    fn summary_text(&self) -> String {
-        self.lines.summary_text()
-    }
-
-    fn legend(&self) -> Vec<LegendEntry> {
-        self.lines.legend()
-    }
-
-    fn has_direct_labels(&self) -> bool {
-        self.lines.has_direct_labels()
-    }
-
-    fn extra_height(&self) -> f64 {
-        self.lines.extra_height()
-    }
-
-    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
+        size: ChartSize,
+        measure: MeasureText<'_>,
+    ) -> DrawnChart {
         let lines_size = if is_side_by_side(size) {
             ChartSize::new(size.width * (1.0 - PANEL_WIDTH_SHARE) - PANEL_GAP_PX, size.height)
         } else {
-            let panel_height = PANEL_HEIGHT_SHARE * (size.height - self.extra_height());
+            let panel_height = PANEL_HEIGHT_SHARE * (size.height - plot.extra_height());
             ChartSize::new(size.width, size.height - panel_height)
         };
         let margins = PlotMargins {
@@ -142,8 +128,7 @@ impl Chart for RangeChart {
             caption: CAPTION_HEIGHT_PX,
             ..PlotMargins::default()
         };
-        let DrawnChart { scene, frame } =
-            self.lines.draw_within(view, lines_size, margins, measure);
+        let DrawnChart { scene, frame } = plot.draw_within(view, lines_size, margins, measure);
         let mut scene = Scene { items: scene.items, ..Scene::new(size) };
 
         if !self.y_caption.is_empty() {
@@ -158,64 +143,41 @@ impl Chart for RangeChart {
             ));
         }
         // A link may have wider periods than those in which its range was selected.
-        if let Some(selected) = view.range.and_then(|range| self.lines.indices_in(range)) {
-            let range = self.extent_of(&selected);
-            scene.items.extend(draw_range(range, self.format_range(range), &frame, measure));
+        if let Some(Periods { extent, .. }) = view.range.and_then(|range| plot.periods_in(range)) {
+            scene.items.extend(draw_range(
+                extent,
+                plot.x_axis.format_range(extent),
+                &frame,
+                measure,
+            ));
         }
-        let Some(periods) = self.shown_periods(view) else { return DrawnChart { scene, frame } };
-
-        let layout = PanelLayout {
-            plot: panel_plot(size, lines_size, frame.plot),
-            y_axis: self.lines.y_axis(),
-            y_domain: frame.y.domain(),
-            has_y_labels: !is_side_by_side(size),
-            subtitle: self.format_range(self.extent_of(&periods)),
-        };
-        scene.items.extend(self.details.panel(periods).draw(&layout, measure));
+        if let (Some(shown), Layout::Values { y_axis, .. }) =
+            (plot.shown_periods(view), &plot.layout)
+        {
+            let layout = PanelLayout {
+                plot: panel_plot(size, lines_size, frame.plot),
+                y_axis,
+                y_domain: frame.y.domain(),
+                has_y_labels: !is_side_by_side(size),
+                subtitle: plot.x_axis.format_range(shown.extent),
+            };
+            scene.items.extend(self.periods.panel(shown.indices).draw(&layout, measure));
+        }
         DrawnChart { scene, frame }
     }
 
-    fn draw_overlay(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        size: ChartSize,
-        measure: MeasureText<'_>,
-    ) -> Scene {
-        // The drawing itself shows the selection.
-        self.lines.draw_overlay(&Viewport { selection: None, ..view.clone() }, frame, size, measure)
-    }
-
-    fn tooltip(&self, view: &Viewport, _: &PlotFrame) -> Tooltip {
-        let Some(index) = self.lines.index_at_cursor(view) else {
-            return Tooltip::default();
-        };
-        let period = self.lines.periods()[index];
-        let mut tooltip = self.details.tooltip(index);
-        tooltip.heading = self.format_range(period);
-        tooltip.rows.extend(self.lines.events_between(period).map(|event| TooltipRow {
+    pub fn tooltip(&self, period: usize, events: LabelledValues, heading: String) -> Tooltip {
+        let mut tooltip = Tooltip { heading, ..self.periods.tooltip(period) };
+        tooltip.rows.extend(events.into_iter().map(|(label, value)| TooltipRow {
             key: None,
-            label: event.label,
-            cells: vec![TooltipCell::plain(event.value)],
+            label,
+            cells: vec![TooltipCell::plain(value)],
         }));
         tooltip
     }
 
-    fn readout(&self, view: &Viewport, frame: &PlotFrame) -> CursorReadout {
-        self.tooltip(view, frame).to_readout()
-    }
-
-    fn describe_range(&self, view: &Viewport) -> String {
-        let Some(periods) = self.shown_periods(view) else { return String::new() };
-        format!(
-            "{}: {}",
-            self.format_range(self.extent_of(&periods)),
-            self.details.describe(periods)
-        )
-    }
-
-    fn data_table(&self) -> ChartTable<'_> {
-        self.details.data_table()
+    pub fn data_table(&self) -> ChartTable<'_> {
+        self.periods.data_table()
     }
 }
 
