@@ -186,8 +186,7 @@ fn rank_by_speed(run: &RunView, delay: ClientDelay) -> RankedRun<'_> {
         let speed = (!matches!(speed, RunFinding::Speed(Speed::Medians(_), None))).then_some(speed);
         let slow =
             [RunFinding::SlowGroup(group, &explanation.op), RunFinding::SlowRequests(explanation)];
-        let findings = problems.into_iter().chain(speed).chain(slow);
-        return RankedRun { states_only_medians, ..findings.collect() };
+        return problems.into_iter().chain(speed).chain(slow).collect();
     }
     let findings = problems.into_iter().chain([speed]).chain(cause);
     RankedRun { has_distant_leader, states_only_medians, ..findings.collect() }
