@@ -13,9 +13,9 @@ use super::{Block, ChartSync, DocumentTable, TableCell, charts_block, number_col
 use crate::charts::request_dots::{RequestDots, group_color, position_of};
 use crate::charts::some_chart;
 use crate::comparison::compared_runs::RunStyle;
-use crate::number_format::{format_ms, format_percent};
+use crate::number_format::format_ms;
 use crate::tone::ColorTone;
-use crate::wording::explanation::{attribute_name, group_name, rough_mark};
+use crate::wording::explanation::{attribute_name, format_share, group_name, rough_mark};
 
 const PAIR_CHART_HEIGHT: f64 = 240.0;
 /// With fewer sampled requests, a group's p99 is its slowest one.
@@ -36,10 +36,10 @@ pub(super) fn groups_table(
         let mark_of_p99 = rough_mark(is_approximate || group.sampled < MIN_REQUESTS_FOR_P99);
         table_row![
             TableCell { selects_group: is_filter, ..name_cell(group, index, groups.len()) },
-            format!("{mark}{}", format_percent(group.share)),
+            format!("{mark}{}", format_share(group.share)),
             format!("{mark}{}", format_ms(group.p50_us as f64)),
             format!("{mark_of_p99}{}", format_ms(group.p99_us as f64)),
-            format!("{mark}{}", format_percent(group.share_of_time)),
+            format!("{mark}{}", format_share(group.share_of_time)),
         ]
     };
     let headers = vec![
@@ -71,8 +71,8 @@ pub(super) fn changes_table(changes: &GroupChanges) -> Block {
             name_cell(&group.candidate, index, changes.groups.len()),
             format!(
                 "{mark}{} → {mark}{}",
-                format_percent(shares.baseline),
-                format_percent(shares.candidate)
+                format_share(shares.baseline),
+                format_share(shares.candidate)
             ),
             change(shares, changes.has_other_share(group)),
             format!("{before} → {after}"),

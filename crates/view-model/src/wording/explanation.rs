@@ -122,7 +122,7 @@ pub(crate) fn describe_slow_group(run: &RunView, group: &SlowGroup, op: &str) ->
     let others = if group.share < 0.5 {
         "Most".into()
     } else {
-        format!("{} of the", format_percent(1.0 - group.share))
+        format!("{} of the", format_share(1.0 - group.share))
     };
     let time = if group.is_spread {
         format!("up to {}", Micros(group.max_us))
@@ -130,7 +130,7 @@ pub(crate) fn describe_slow_group(run: &RunView, group: &SlowGroup, op: &str) ->
         Micros(group.median_us).to_string()
     };
     let (requests, usual) = (name_requests(run, op), Micros(group.median_of_others_us));
-    format!("{others} {requests} take {usual}, but {} take {time}.", format_percent(group.share))
+    format!("{others} {requests} take {usual}, but {} take {time}.", format_share(group.share))
 }
 
 pub(crate) fn describe_slow(run: &RunView, explanation: &Explanation) -> String {
@@ -153,6 +153,14 @@ pub(crate) fn describe_failed(run: &RunView, explanation: &Explanation) -> Strin
     describe(run, explanation, &format!("failed {}", name_requests(run, &explanation.op)))
 }
 
+/// In whole percent, unless that hides how far it is from none or from all.
+pub(crate) fn format_share(share: f64) -> String {
+    match (0.02..=0.98).contains(&share) {
+        true => format!("{:.0}\u{202f}%", 100.0 * share),
+        false => format_percent(share),
+    }
+}
+
 pub(crate) fn rough_mark(is_approximate: bool) -> &'static str {
     if is_approximate { "≈" } else { "" }
 }
@@ -168,7 +176,7 @@ fn describe(run: &RunView, explanation: &Explanation, ones: &str) -> String {
     let subject = match (*share >= 1.0, is_approximate) {
         (true, false) => format!("All of the {ones}"),
         (true, true) => format!("All of the {ones} in the sample"),
-        _ => format!("{}{} of the {ones}", rough_mark(*is_approximate), format_percent(*share)),
+        _ => format!("{}{} of the {ones}", rough_mark(*is_approximate), format_share(*share)),
     };
     let (verb, rest) = predicate(first);
     let mut text = format!("{subject} {verb} {rest}");
@@ -227,8 +235,7 @@ pub(super) fn describe_group_changes(changes: &GroupChanges) -> Option<String> {
     let grown =
         changes.groups.first().filter(|group| changes.has_other_share(group)).map(|group| {
             let verb = if group.candidate.share > group.baseline.share { "rose" } else { "fell" };
-            let Sides { baseline, candidate } =
-                group.as_ref().map(|side| format_percent(side.share));
+            let Sides { baseline, candidate } = group.as_ref().map(|side| format_share(side.share));
             format!("{} {verb} from {mark}{baseline} to {mark}{candidate} of all.", name_of(group))
         });
     let slower =

@@ -49,13 +49,17 @@ pub fn split_by_attribute(
     split_into_groups(requests, &[Term { attribute: attribute.clone(), test }])
 }
 
-/// By the values of the attributes in `condition`. The groups that meet it come first, and then those
-/// that take the most time. Empty without a condition.
+/// By the values of the attributes in `condition`, of which those that it names count as one. The group
+/// that meets it comes first, and then those that take the most time.
+/// Empty without a condition.
 pub fn split_into_groups(requests: &[&SampledRequest], condition: &[Term]) -> Vec<RequestGroup> {
     let own_test = |request: &SampledRequest, term: &Term| match (
         value_of(request, &term.attribute)?,
         &term.test,
     ) {
+        (Value::Text(text), Test::OneOf(values)) if values.iter().any(|value| *value == text) => {
+            Some(term.test.clone())
+        }
         (Value::Text(text), _) => Some(Test::OneOf(vec![text.into_owned()])),
         (Value::Bytes(bytes), Test::AtLeast(limit) | Test::Below(limit)) => {
             Some(if bytes >= *limit { Test::AtLeast(*limit) } else { Test::Below(*limit) })

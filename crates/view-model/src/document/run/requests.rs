@@ -24,14 +24,14 @@ use crate::document::{
     Block, BoardColumn, ChartSync, Document, PageControl, RunFilters, Section, TextStyle,
     hint_block, text_block,
 };
-use crate::number_format::{format_bytes, format_elapsed, format_integer, format_percent};
+use crate::number_format::{format_bytes, format_elapsed, format_integer};
 use crate::page::request_filters::RequestFilters;
 use crate::run::endpoints::EndpointLabels;
 use crate::run::ranking::leads_with_slow_requests;
 use crate::run::time_origin::time_origin_s;
 use crate::wording::explanation::{
-    attribute_name, describe_failed, describe_slow, describe_slow_group, group_name, name_term,
-    rough_mark,
+    attribute_name, describe_failed, describe_slow, describe_slow_group, format_share, group_name,
+    name_term, rough_mark,
 };
 
 const BOARD_HEIGHT: f64 = 270.0;
@@ -274,7 +274,7 @@ fn difference_blocks(
     let bar = |series: &str, value: f64, color| Bar {
         series: series.into(),
         value,
-        text: format!("{mark}{}", format_percent(value)),
+        text: format!("{mark}{}", format_share(value)),
         color,
         style: BarStyle::Solid,
     };
