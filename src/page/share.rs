@@ -1,10 +1,11 @@
 //! The Share button of a result, with its dialog.
 
 use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
+use fwit_analysis::run::explain::group_changes::choose_split;
 use fwit_analysis::run::link::{LinkOptions, MAX_COMPARISON_LINK_CHARS, MAX_LINK_CHARS};
 use fwit_analysis::run::operation_aliases::applicable_aliases;
 use fwit_analysis::run::time_buckets::CommonTimeAxis;
-use fwit_analysis::run::view::Measure;
+use fwit_analysis::run::view::{Measure, RunView};
 use fwit_export::ExportFormat;
 use fwit_plan::plan::BaseUrl;
 use fwit_run_file::relabel::set_opened_from_in_json;
@@ -397,6 +398,8 @@ async fn shareable_comparison(
     let pending =
         sources.iter_mut().zip(runs.iter()).filter(|(source, _)| **source == RunSource::Library);
     let mut pending: Vec<_> = pending.collect();
+    let views = Vec::from_iter(runs.iter().map(|run| &run.view as &RunView));
+    let split = choose_split(&views).filter(|_| !is_summary);
     while let Some((source, run)) = pending.pop() {
         let origin_s = axis.origin_s(&run.view.file);
         let mut selection = state.selection.shifted_by(origin_s);
@@ -416,6 +419,7 @@ async fn shareable_comparison(
             chart_range_s: chart_range_s(state, origin_s),
             is_for_comparison: true,
             is_summary,
+            split: split.clone(),
         };
         let text = library
             .analysis_client()

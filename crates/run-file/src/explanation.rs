@@ -10,11 +10,14 @@ pub struct Explanations {
     pub slow: Option<(SlowGroup, Explanation)>,
     /// Of the operation with the most errors.
     pub failed: Option<Explanation>,
+    /// In the link of a comparison, whose split may be that of another run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub compared: Option<MeasuredSplit>,
 }
 
 impl Explanations {
     pub fn is_empty(&self) -> bool {
-        self.slow.is_none() && self.failed.is_none()
+        self.slow.is_none() && self.failed.is_none() && self.compared.is_none()
     }
 
     /// For a part of a run whose own times count from `start_s`. It has no start of its own, and
@@ -103,6 +106,20 @@ pub enum TimePattern {
         times_s: Vec<[f64; 2]>,
         period_s: Option<f64>,
     },
+}
+
+/// The groups of an operation's successful requests. A request is in the first whose condition it meets.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Split {
+    pub op: String,
+    pub conditions: Vec<Vec<Term>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct MeasuredSplit {
+    /// One for each condition, and a last one for the other requests.
+    pub groups: Vec<RequestGroup>,
+    pub is_approximate: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -1,10 +1,12 @@
 //! A run's sample, from the engine to the headline. `cargo xtask prove explanations` measures the
 //! error rates.
 
+use fwit_analysis::run::explain::group_changes::{GroupChanges, choose_split, has_other_median};
 use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
 use fwit_analysis::run::select::{RunSelection, build_selection_view};
 use fwit_analysis::run::summary::{build_first_screen_view, build_run_view};
 use fwit_analysis::run::view::{Measure, RunView};
+use fwit_quantities::sides::Sides;
 use fwit_run_file::sampled_requests::MAX_SAMPLED_REQUESTS;
 use fwit_test_support::planted_cause::{Cause, run_with_cause};
 use fwit_view_model::answer::Answer;
@@ -86,4 +88,43 @@ fn a_link_keeps_the_finding_of_its_selection_without_the_sample() {
 fn slow_requests_without_a_cause_are_called_so() {
     let headline = headline_of(&build_run_view(&run_with_cause(Cause::Chance, 2_000, 4)));
     assert!(headline.contains("Nothing that fwit records sets the slow ones apart."), "{headline}");
+}
+
+fn group_changes(runs: [&[&RunView]; 2]) -> GroupChanges {
+    let split = choose_split(&runs.concat()).unwrap();
+    GroupChanges::find(&split, Sides::new(runs[0].to_vec(), runs[1].to_vec())).unwrap()
+}
+
+#[test]
+fn a_comparison_tells_a_grown_group_from_a_slower_one_also_in_repeats_and_links() {
+    let slow_misses = run_with_cause(Cause::Header, 2_000, 2);
+    // Its slow requests have no condition, so its link needs the split of the other run.
+    let fast_misses = run_with_cause(Cause::Chance, 2_000, 2);
+    let mut few_misses = slow_misses.clone();
+    few_misses.sample.requests.retain(|it| it.label("x-cache") == Some("HIT") || it.at_us % 3 == 0);
+
+    let after = build_run_view(&slow_misses);
+    let options = LinkOptions {
+        is_for_comparison: true,
+        split: choose_split(&[&after]),
+        ..LinkOptions::default()
+    };
+    let linked =
+        |file| build_run_view(&decode_run_link(&encode_run_link(file, &options).unwrap()).unwrap());
+    for (file, has_grown) in [(&few_misses, true), (&fast_misses, false)] {
+        let before = build_run_view(file);
+        let of_pair = group_changes([&[&before], &[&after]]);
+        for changes in [&of_pair, &group_changes([&[&before; 3], &[&after; 2]])] {
+            let [misses, hits] = &changes.groups[..] else { panic!("{changes:?}") };
+            assert_eq!(changes.has_other_share(misses), has_grown, "{changes:?}");
+            assert_eq!([misses, hits].map(has_other_median), [Some(!has_grown), Some(false)]);
+        }
+        let of_links = group_changes([&[&linked(file)], &[&linked(&slow_misses)]]);
+        let figures = |it: &GroupChanges| {
+            Vec::from_iter(
+                it.groups.iter().map(|group| group.as_ref().map(|it| (it.sampled, it.p50_us))),
+            )
+        };
+        assert_eq!(figures(&of_links), figures(&of_pair));
+    }
 }

@@ -44,6 +44,7 @@ pub(super) fn explain_run(file: &RunFile, measured: &Measurements) -> Explanatio
     Explanations {
         slow: by_time.iter().find_map(|(_, group, requests)| explain_slow(file, *group, requests)),
         failed: with_most_errors.and_then(|requests| explain_failed(file, requests)),
+        compared: None,
     }
 }
 

@@ -13,6 +13,7 @@ mod omissions;
 use fwit_plan::json;
 use fwit_plan::link_compression::{DecompressError, compress_for_url, decompress_from_url};
 use fwit_plan::secret::redact_plan_secrets;
+use fwit_run_file::explanation::{Explanations, Split};
 use fwit_run_file::format::{LatencyBreakdownRecord, RunFile};
 use fwit_run_file::latencies::EncodedHistogram;
 use fwit_run_file::shared_view::{RequestScope, SharedView};
@@ -25,6 +26,7 @@ use self::omissions::{
     HOME_DETAILS_OMISSION, NOT_IN_COMPARISONS, OMISSION_ORDER, OMITTED_RESOLUTION_LABEL,
     OmittableData, SUMMARY_OMISSION,
 };
+use super::explain::group_changes::measure_split;
 use super::intervals::PerSecondLatencies;
 use super::select::{RunSelection, extract_selection};
 use super::shared_scope::{resolve_selection, scope_of_operation, visit_latencies};
@@ -44,7 +46,7 @@ pub fn encode_run_link(file: &RunFile, options: &LinkOptions) -> Result<String, 
     let mut run = file.clone();
     run.homes = view.client_groups.homes().to_vec();
     run.shared_view = collect_shared_view(file, options);
-    run.explanations.clone_from(&view.file.explanations);
+    run.explanations = explanations_for_link(&view, options);
     if !std::mem::take(&mut run.sample).is_empty() {
         note_omission(&mut run, "the sample of requests");
     }
@@ -81,6 +83,11 @@ fn omit(run: &mut RunFile, data: &OmittableData, options: &LinkOptions) -> bool 
         note_omission(run, data.label);
     }
     was_present
+}
+
+fn explanations_for_link(view: &RunView, options: &LinkOptions) -> Explanations {
+    let compared = options.split.as_ref().and_then(|split| measure_split(&view.file, split));
+    Explanations { compared, ..view.file.explanations.clone() }
 }
 
 fn note_omission(run: &mut RunFile, label: &str) {
@@ -135,6 +142,8 @@ pub struct LinkOptions {
     pub is_for_comparison: bool,
     /// For one of many runs: omits all that the tables of groups don't need.
     pub is_summary: bool,
+    /// The groups of requests that the comparison has.
+    pub split: Option<Split>,
 }
 
 impl LinkOptions {
@@ -154,6 +163,7 @@ impl Default for LinkOptions {
             chart_range_s: None,
             is_for_comparison: false,
             is_summary: false,
+            split: None,
         }
     }
 }
@@ -218,7 +228,7 @@ fn collect_shared_view(file: &RunFile, options: &LinkOptions) -> Option<SharedVi
     if !selection.is_whole_run() {
         part.series.seconds.clear();
         let mut view = summary::build_run_view(&part);
-        shared.explanations.clone_from(&view.file.explanations);
+        shared.explanations = explanations_for_link(&view, options);
         visit_latencies(&part, &mut view, &mut |scope, found, summary| {
             if [Measure::Cluster, *measure].contains(&found) {
                 shared.latencies.push((scope, found, *summary));

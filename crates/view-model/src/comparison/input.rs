@@ -1,7 +1,7 @@
 //! What the headline and the caveats of a comparison are made from.
 
 use fwit_analysis::judgement::comparison::Comparison;
-use fwit_analysis::run::explain::group_changes::GroupChanges;
+use fwit_analysis::run::explain::group_changes::{GroupChanges, choose_split};
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_quantities::sides::Sides;
 
@@ -29,16 +29,15 @@ pub struct HeadlineInput<'a> {
 }
 
 impl<'a> HeadlineInput<'a> {
-    /// `None` unless it has two single runs without groups of clients.
+    /// `None` unless it has two sides without groups of clients.
     pub(crate) fn request_groups(self) -> Option<GroupChanges> {
-        let [_, _] = self.runs else { return None };
-        let members = &self.table.grouping.rows.first()?.runs;
-        let runs = Sides::new(0, 1)
-            .map(|group| Some(self.runs[*members.get(group)?.first()?]))
-            .transpose()?;
+        let [row] = &self.table.grouping.rows[..] else { return None };
+        let [baseline, candidate] = &row.runs[..] else { return None };
+        let runs = Sides::new(baseline, candidate)
+            .map(|members| members.iter().filter_map(|run| self.runs.get(*run).copied()).collect());
         let is_plain = self.measure == Measure::Cluster
-            && runs.iter().all(|run| !run.client_groups.has_groups());
-        GroupChanges::find(runs).filter(|_| is_plain)
+            && self.runs.iter().all(|run| !run.client_groups.has_groups());
+        GroupChanges::find(&choose_split(self.runs).filter(|_| is_plain)?, runs)
     }
 
     /// The whole runs of a cell. A benchmark has none.

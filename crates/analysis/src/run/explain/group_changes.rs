@@ -1,8 +1,9 @@
-//! Applies the split that explains one run's slow requests to both runs of a comparison, to tell a
+//! Applies the split that explains one run's slow requests to both sides of a comparison, to tell a
 //! group that has grown from one that has become slower.
 
 use fwit_quantities::sides::Sides;
-use fwit_run_file::explanation::{Explanation, RequestGroup, Term};
+use fwit_run_file::explanation::{MeasuredSplit, RequestGroup, Split};
+use fwit_run_file::format::RunFile;
 use fwit_stats::distributions::clopper_pearson_interval;
 
 use super::groups::measure_groups;
@@ -24,31 +25,62 @@ pub struct GroupChanges {
     pub is_approximate: bool,
 }
 
+/// That of the last run whose slow requests a condition explains.
+pub fn choose_split(runs: &[&RunView]) -> Option<Split> {
+    let explanations = runs.iter().filter_map(|run| run.file.explanations.slow.as_ref());
+    let (_, explanation) = explanations.rev().find(|(_, it)| !it.condition.is_empty())?;
+    let conditions = explanation.groups.iter().map(|group| group.condition.clone());
+    let conditions = conditions.filter(|condition| !condition.is_empty()).collect();
+    Some(Split { op: explanation.op.clone(), conditions })
+}
+
+/// `None` if the run lacks the operation, or has no sample. A link has the figures of one split.
+pub(crate) fn measure_split(file: &RunFile, split: &Split) -> Option<MeasuredSplit> {
+    let requests = file.sample.requests.iter();
+    let requests =
+        Vec::from_iter(requests.filter(|it| *it.op == *split.op && it.outcome.is_success()));
+    if requests.is_empty() {
+        return file.explanations.compared.clone().filter(|stored| {
+            let conditions = stored.groups.iter().map(|group| &group.condition);
+            conditions.eq(split.conditions.iter().chain([&Vec::new()]))
+        });
+    }
+    let groups = measure_groups(&requests, &split.conditions);
+    Some(MeasuredSplit { groups, is_approximate: requests.iter().any(|it| it.weight > 1.0) })
+}
+
+/// Of repeats, a group has the mean share, and the percentiles of the run with the middle median.
+fn combine_repeats(repeats: &[MeasuredSplit], group: usize) -> RequestGroup {
+    let mut of_runs = Vec::from_iter(repeats.iter().map(|repeat| &repeat.groups[group]));
+    of_runs.sort_by_key(|it| it.p50_us);
+    let without_requests = of_runs.iter().filter(|it| it.sampled == 0).count();
+    RequestGroup {
+        sampled: of_runs.iter().fold(0, |sum, it| sum.saturating_add(it.sampled)),
+        share: of_runs.iter().map(|it| it.share).sum::<f64>() / of_runs.len() as f64,
+        ..of_runs[(without_requests + of_runs.len() - 1) / 2].clone()
+    }
+}
+
 impl GroupChanges {
-    /// `None` unless a condition explains the slow requests of a run, and both runs have its groups.
-    pub fn find(runs: Sides<&RunView>) -> Option<GroupChanges> {
-        let explained = [runs.candidate, runs.baseline].map(explanation_of);
-        let explanation = explained.into_iter().flatten().find(|it| !it.condition.is_empty())?;
-        let named = explanation.groups.iter().filter(|group| !group.condition.is_empty());
-        let conditions = Vec::from_iter(named.map(|group| group.condition.clone()));
-        let Sides { baseline, candidate } =
-            runs.map(|run| groups_in(run, &explanation.op, &conditions)).transpose()?;
-        let sampled = Sides::new(&baseline, &candidate)
-            .map(|groups| groups.iter().map(|it| it.sampled).sum());
-        let pairs =
-            baseline.into_iter().zip(candidate).map(|(before, after)| Sides::new(before, after));
-        let groups =
-            Vec::from_iter(pairs.filter(|pair| pair.iter().any(|group| group.sampled > 0)));
-        let is_partial = |run: &RunView| {
-            !run.file.sample.is_complete()
-                || explanation_of(run).is_some_and(|it| it.is_approximate)
+    /// `None` unless each side has runs, and all of them have the split.
+    pub fn find(split: &Split, runs: Sides<Vec<&RunView>>) -> Option<GroupChanges> {
+        let measure = |runs: Vec<&RunView>| {
+            let repeats = runs.iter().map(|run| measure_split(&run.file, split));
+            repeats.collect::<Option<Vec<_>>>().filter(|repeats| !repeats.is_empty())
         };
-        let is_approximate = runs.into_iter().any(is_partial);
-        sampled.iter().all(|count| *count > 0).then(|| GroupChanges {
-            op: explanation.op.clone(),
-            groups,
-            sampled,
-            is_approximate,
+        let sides = runs.map(measure).transpose()?;
+        let groups = (0..=split.conditions.len())
+            .map(|group| sides.as_ref().map(|repeats| combine_repeats(repeats, group)))
+            .filter(|pair| pair.iter().any(|group| group.sampled > 0));
+        let count = |repeats: &Vec<MeasuredSplit>| {
+            let groups = repeats.iter().flat_map(|repeat| &repeat.groups);
+            groups.fold(0, |sum: u32, group| sum.saturating_add(group.sampled))
+        };
+        Some(GroupChanges {
+            op: split.op.clone(),
+            groups: groups.collect(),
+            sampled: sides.as_ref().map(count),
+            is_approximate: sides.iter().any(|it| it.len() > 1 || it[0].is_approximate),
         })
     }
 
@@ -82,25 +114,4 @@ pub fn has_other_median(group: &Sides<RequestGroup>) -> Option<bool> {
 
 fn is_large(Sides { baseline, candidate }: Sides<f64>) -> bool {
     baseline.max(candidate) >= MIN_FACTOR * baseline.min(candidate)
-}
-
-fn explanation_of(run: &RunView) -> Option<&Explanation> {
-    run.file.explanations.slow.as_ref().map(|(_, explanation)| explanation)
-}
-
-/// One for each condition, and a last one for the others. A link has only its own groups.
-fn groups_in(run: &RunView, op: &str, conditions: &[Vec<Term>]) -> Option<Vec<RequestGroup>> {
-    if !run.file.sample.is_empty() {
-        let requests =
-            run.file.sample.requests.iter().filter(|it| *it.op == *op && it.outcome.is_success());
-        return Some(measure_groups(&Vec::from_iter(requests), conditions));
-    }
-    let stored = &explanation_of(run).filter(|it| it.op == op && !it.groups.is_empty())?.groups;
-    stored
-        .iter()
-        .all(|it| it.condition.is_empty() || conditions.contains(&it.condition))
-        .then_some(())?;
-    let find = |condition: &[Term]| stored.iter().find(|it| it.condition == condition).cloned();
-    let named = conditions.iter().map(|condition| find(condition));
-    named.chain([Some(find(&[]).unwrap_or_default())]).collect()
 }

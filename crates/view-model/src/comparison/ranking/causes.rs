@@ -77,7 +77,7 @@ pub(super) fn explain_conclusion<'a>(
     }
 }
 
-/// For a changed latency of two single runs. Groups of clients have their own findings.
+/// For a changed latency of two sides. Groups of clients have their own findings.
 pub(super) fn find_request_groups<'a>(
     input: HeadlineInput,
     ranked: &RankedFindings,

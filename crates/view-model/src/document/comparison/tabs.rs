@@ -126,7 +126,8 @@ fn summary_sections(compared: &Compared, series: Option<&RunTrend>) -> Vec<Secti
         Vec::from_iter(leads_with_cluster(compared).then(|| cluster_section(compared)));
     if let Some(changes) = compared.request_groups.as_ref().filter(|changes| changes.has_change()) {
         let StyledRuns { selected, styles, .. } = compared.runs_of_first_row();
-        let blocks = vec![dots_of_runs(&selected, &styles, Some(changes)), changes_table(changes)];
+        let dots = (selected.len() == 2).then(|| dots_of_runs(&selected, &styles, Some(changes)));
+        let blocks = dots.into_iter().chain([changes_table(changes)]).collect();
         sections.push(new_section(Main, "groups", "Groups of requests", blocks));
     }
     sections.push(new_section(Main, "summary", "Summary", blocks));
