@@ -92,6 +92,7 @@ pub fn rank_comparison<'a>(
     let cause = || {
         causes::find_cause_of_change(input, &ranked)
             .or_else(|| causes::find_request_groups(input, &ranked))
+            .or_else(|| causes::find_groups_in_ranking(input, &ranked))
     };
     if let Some(explanation) = assumption.or_else(cause) {
         ranked.findings.insert(1, explanation);

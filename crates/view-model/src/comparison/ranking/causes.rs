@@ -124,6 +124,18 @@ pub(super) fn find_client_groups(input: HeadlineInput<'_>) -> Vec<ComparisonFind
     })
 }
 
+/// The groups of clients on the first of three or more sides that has some.
+pub(super) fn find_groups_in_ranking<'a>(
+    input: HeadlineInput<'a>,
+    ranked: &RankedFindings,
+) -> Option<ComparisonFinding<'a>> {
+    let [cells] = &input.table.cells[..] else { return None };
+    let is_ranking = cells.len() > 2
+        && input.is_unfiltered()
+        && matches!(ranked.findings.first(), Some(ComparisonFinding::Best(_)));
+    (0..cells.len()).filter(|_| is_ranking).find_map(|group| find_groups_in(input, group))
+}
+
 fn find_groups_in(input: HeadlineInput<'_>, group: usize) -> Option<ComparisonFinding<'_>> {
     let repeats = Vec::from_iter(input.runs_of(ONLY_ROW, group));
     let have_left = repeats.iter().any(|run| clients_leave_home(run));
