@@ -32,6 +32,7 @@ pub fn FilterBar(
         warmup_s,
         origin_s,
         percentiles,
+        has_dots,
     } = options;
     let buttons = percentiles.clone();
     let folded_count = Memo::new(move |_| {
@@ -53,8 +54,10 @@ pub fn FilterBar(
     };
     let describe_suspended_nodes = move || {
         let nodes = filters.nodes.get();
-        (filters.selection().nodes != nodes)
-            .then(|| format!("A time range has all nodes, not only {}.", nodes.join(", ")))
+        let exception = if has_dots { " The dots under Requests have only that." } else { "" };
+        (filters.selection().nodes != nodes).then(|| {
+            format!("A time range has all nodes, not only {}.{exception}", nodes.join(", "))
+        })
     };
     let reset = move |_| {
         filters.clear_selection();
@@ -68,7 +71,7 @@ pub fn FilterBar(
             {percentile_switch(filters.percentile, percentiles)}
             <Popover class="more-filters" summary=summary.into_any()>
                 {percentile_menu(filters.percentile)}
-                {move || filters.time_range.read().is_none().then(|| node_menu(nodes.clone(), filters.nodes))}
+                {move || (has_dots || filters.time_range.read().is_none()).then(|| node_menu(nodes.clone(), filters.nodes))}
                 {(length_s > 0).then(|| time_range_fields(filters.time_range, RunSeconds::new(warmup_s, length_s, origin_s)))}
                 {(!measures.is_empty()).then(|| measure_menu(filters.measure, measures))}
                 <button type="button" class="button" on:click=reset>"Reset"</button>

@@ -135,7 +135,7 @@ fn RunResultBody(run: Arc<OpenedRun>) -> impl IntoView {
         let part = filters.selection_metrics.get();
         let viewer = viewer.get();
         let measure = Some(filters.measure.get());
-        let requests = filters.requests.get();
+        let requests = filters.request_filters();
         let run_filters = RunFilters {
             requests: Some(&requests),
             measure,

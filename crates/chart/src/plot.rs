@@ -134,6 +134,12 @@ impl Plot {
         Plot { annotations, ..self }
     }
 
+    /// For a plot whose colours something else explains.
+    #[must_use]
+    pub fn without_legend(self) -> Plot {
+        Plot { names_series: true, ..self }
+    }
+
     /// A drag then selects an area, and does not zoom.
     #[must_use]
     pub fn selecting_area(self) -> Plot {

@@ -154,12 +154,12 @@ struct SideBars {
 
 impl SideBars {
     /// Of the bars, and of the labels.
-    fn widths_px(&self, size: ChartSize) -> [f64; 2] {
+    fn widths_px(&self, size: ChartSize, measure: MeasureText<'_>) -> [f64; 2] {
         let has_labels = size.width >= MIN_WIDTH_FOR_LABELS_PX && self.all.len() > 1;
-        [
-            (size.width / 12.0).min(90.0),
-            if has_labels { (size.width / 8.0).min(120.0) } else { 0.0 },
-        ]
+        let labels = self.all.iter().filter(|_| has_labels);
+        let widths =
+            labels.map(|it| measure(&it.short_label, TextSize::Strong).ceil() + LABEL_GAP_PX);
+        [(size.width / 12.0).min(90.0), widths.fold(0.0, f64::max).min(size.width / 4.5)]
     }
 
     /// Each has the row of its highest bar.
@@ -188,8 +188,8 @@ impl SideBars {
 }
 
 impl Layer for SideBars {
-    fn margins(&self, size: ChartSize, _: MeasureText<'_>) -> PlotMargins {
-        let right = self.widths_px(size).iter().sum::<f64>() + LABEL_GAP_PX;
+    fn margins(&self, size: ChartSize, measure: MeasureText<'_>) -> PlotMargins {
+        let right = self.widths_px(size, measure).iter().sum::<f64>() + LABEL_GAP_PX;
         PlotMargins { right, ..PlotMargins::default() }
     }
 
@@ -211,7 +211,7 @@ impl Layer for SideBars {
         let weighed = Vec::from_iter(visible.map(|(_, series)| (series, weigh(series))));
         let totals =
             (0..row_count).map(|row| weighed.iter().map(|(_, weights)| weights[row]).sum::<f64>());
-        let [bar_width, label_width] = self.widths_px(canvas.size);
+        let [bar_width, label_width] = self.widths_px(canvas.size, canvas.measure);
         let px_per_weight = (bar_width - MIN_BAR_WIDTH_PX) / totals.fold(1.0, f64::max);
 
         let left = frame.plot.right() + LABEL_GAP_PX;

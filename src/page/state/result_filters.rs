@@ -78,6 +78,7 @@ impl ResultFilters {
             shows_intervals,
             requests,
         } = state;
+        self.nodes.set(requests.node.clone().map_or(nodes, |node| vec![node]));
         self.requests.set(requests);
         self.tab.set(tab);
         self.measure.set(measure);
@@ -85,7 +86,6 @@ impl ResultFilters {
         self.percentile.set(percentile);
         self.kind.set(kind);
         self.ops.set(ops);
-        self.nodes.set(nodes);
         self.hidden.set(hidden);
         self.enlarged.set(enlarged);
         self.fault.set(fault);
@@ -103,8 +103,14 @@ impl ResultFilters {
             enlarged: self.enlarged.get(),
             fault: self.fault.get(),
             shows_intervals: self.shows_intervals.get(),
-            requests: self.requests.get(),
+            requests: self.request_filters(),
         }
+    }
+
+    /// Tracks them.
+    pub fn request_filters(self) -> RequestFilters {
+        let node = self.time_range.get().and_then(|_| self.nodes.get().pop());
+        RequestFilters { node, ..self.requests.get() }
     }
 
     pub fn clear_selection(self) {

@@ -4,7 +4,7 @@
 pub mod attributes;
 pub mod group_changes;
 pub mod groups;
-mod time_pattern;
+pub mod time_pattern;
 
 use std::collections::BTreeMap;
 

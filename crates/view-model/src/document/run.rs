@@ -90,7 +90,7 @@ impl<'a> ShownRun<'a> {
 pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
     let shown = ShownRun::new(run, filters);
     let mut document = first_screen_document(run, filters);
-    requests::show_dots_on_board(&shown, &mut document);
+    requests::show_dots_on_board(&shown, filters.tabs, &mut document);
     if filters.tabs == super::BuiltTabs::All {
         document.brief = brief_blocks(&shown);
         let error = describe_main_error(&shown, &document);

@@ -25,13 +25,16 @@ pub struct FilterOptions {
     pub origin_s: u32,
     /// The percentiles that have buttons.
     pub percentiles: Vec<Percentile>,
+    /// Whether a node can be chosen during a time range, for the dots of the requests.
+    pub has_dots: bool,
 }
 
 pub const MAIN_PERCENTILES: [Percentile; 3] = [Percentile::P50, Percentile::P95, Percentile::P99];
 
 impl FilterOptions {
     pub fn for_run(run: &RunView) -> FilterOptions {
-        FilterOptions::new(&[run], |run| end_of_complete_seconds(&run.file))
+        let options = FilterOptions::new(&[run], |run| end_of_complete_seconds(&run.file));
+        FilterOptions { has_dots: !run.file.sample.is_empty(), ..options }
     }
 
     /// `common_measure` is not the cluster latency if the runs have only one kind in common.
@@ -69,6 +72,7 @@ impl FilterOptions {
             percentiles: choices(
                 MAIN_PERCENTILES.into_iter().filter(|percentile| is_selectable(runs, *percentile)),
             ),
+            has_dots: false,
             measures: choices(available_measures(&totals).into_iter()),
             length_s: timed.map(|run| length_s(run)).max().unwrap_or_default(),
         }

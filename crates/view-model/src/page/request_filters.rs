@@ -12,10 +12,12 @@ pub struct RequestFilters {
     pub area: Option<Area>,
     /// An index into the run's sample.
     pub opened: Option<usize>,
+    /// The chosen node during a time range. Only the sample can be filtered by both.
+    pub node: Option<String>,
 }
 
 impl RequestFilters {
-    pub const PARAMETERS: [&str; 5] = ["color", "group", "group-by", "area", "request"];
+    pub const PARAMETERS: [&str; 6] = ["color", "group", "group-by", "area", "request", "dots-of"];
 
     /// `first` returns the first value of a parameter.
     pub(super) fn from_query(first: &dyn Fn(&str) -> Option<String>) -> RequestFilters {
@@ -32,11 +34,12 @@ impl RequestFilters {
             group: first("group").map(|name| (name, first("group-by"))),
             area: first("area").and_then(parse_area),
             opened: first("request").and_then(|text| text.parse().ok()),
+            node: first("dots-of"),
         }
     }
 
     /// One for each of [`RequestFilters::PARAMETERS`].
-    pub(super) fn to_query_values(&self) -> [Option<String>; 5] {
+    pub(super) fn to_query_values(&self) -> [Option<String>; 6] {
         let (group, group_by) = self.group.clone().unzip();
         let area = self
             .area
@@ -47,6 +50,7 @@ impl RequestFilters {
             group_by.flatten(),
             area,
             self.opened.map(|it| it.to_string()),
+            self.node.clone(),
         ]
     }
 

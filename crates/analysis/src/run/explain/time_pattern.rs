@@ -1,10 +1,12 @@
 //! Finds when the marked requests of a sample were sent: in one part of the run, or in stalls.
 
-use fwit_run_file::explanation::TimePattern;
+use fwit_run_file::explanation::{Explanation, TimePattern};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::sampled_requests::SampledRequest;
 use fwit_run_file::timeline::TimelineEventKind;
+use fwit_stats::condition_search::Shares;
 
+use super::attributes::meets;
 use super::groups::weight_of;
 use crate::run::stages::MeasuredStage;
 
@@ -83,6 +85,28 @@ pub(super) fn find_stalls(
     }
     (covered >= MIN_COVERAGE * weight_of(slow) && missing >= MIN_MISSING_REQUESTS)
         .then(|| TimePattern::Stalls { period_s: find_repeat_s(&times_s), times_s })
+}
+
+/// How many of the marked requests, and of the others, were sent during the explanation's stalls and
+/// meet its condition. `None` unless that sets the marked ones apart.
+pub fn shares_in_stalls(
+    explanation: &Explanation,
+    requests: &[&SampledRequest],
+    is_marked: &dyn Fn(&SampledRequest) -> bool,
+) -> Option<Shares> {
+    let Some(TimePattern::Stalls { times_s, .. }) = &explanation.when else { return None };
+    let is_in_stall = |request: &&SampledRequest| {
+        meets(request, &explanation.condition)
+            && times_s
+                .iter()
+                .any(|[from_s, to_s]| (*from_s..*to_s).contains(&seconds(request.at_us)))
+    };
+    let [of_marked, of_others] = [true, false].map(|mark| {
+        let members = requests.iter().copied().filter(|request| is_marked(request) == mark);
+        weight_of(members.clone().filter(is_in_stall)) / weight_of(members)
+    });
+    (of_marked >= MIN_COVERAGE && of_others <= MAX_SHARE_OF_PART)
+        .then_some(Shares { of_marked, of_others })
 }
 
 /// Each is a time in which at least one of the requests is in flight.

@@ -4,6 +4,7 @@ use fwit_analysis::run::explain::attributes::{AttributeTable, list_attributes};
 use fwit_analysis::run::explain::groups::{
     group_index, split_by_attribute, split_into_groups, weight_of,
 };
+use fwit_analysis::run::explain::time_pattern::shares_in_stalls;
 use fwit_analysis::run::view::{RunView, SlowRequest};
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::color::ColorName;
@@ -21,11 +22,12 @@ use crate::document::chart_blocks::{annotated_charts_block, bars_block};
 use crate::document::request_groups::groups_table;
 use crate::document::slowest::slowest_request_blocks;
 use crate::document::{
-    Block, BoardColumn, ChartSync, Document, PageControl, RunFilters, Section, TextStyle,
-    hint_block, text_block,
+    Block, BoardColumn, BuiltTabs, ChartSync, Document, PageControl, RunFilters, Section,
+    TextStyle, hint_block, text_block,
 };
 use crate::number_format::{format_bytes, format_elapsed, format_integer};
 use crate::page::request_filters::RequestFilters;
+use crate::page::view_state::ResultTab;
 use crate::run::endpoints::EndpointLabels;
 use crate::run::ranking::leads_with_slow_requests;
 use crate::run::time_origin::time_origin_s;
@@ -149,8 +151,9 @@ fn describe_sample(requests: &[Numbered]) -> String {
     }
 }
 
-/// If the headline is about slow requests, their dots take the place of the charts over time.
-pub(super) fn show_dots_on_board(shown: &ShownRun, document: &mut Document) {
+/// If the headline is about slow requests, their dots take the place of the charts over time. While
+/// the tab of the requests shows them, the board has only its tiles.
+pub(super) fn show_dots_on_board(shown: &ShownRun, tabs: BuiltTabs, document: &mut Document) {
     let Some(explanation) =
         explanation_of(shown.whole).filter(|_| leads_with_slow_requests(shown.whole))
     else {
@@ -164,10 +167,11 @@ pub(super) fn show_dots_on_board(shown: &ShownRun, document: &mut Document) {
     let successes =
         Vec::from_iter(without_numbers(&requests).into_iter().filter(|it| it.outcome.is_success()));
     let plot =
-        dots_plot(shown, &requests, &split_into_groups(&successes, &explanation.condition), None);
+        dots_plot(shown, &requests, &split_into_groups(&successes, &explanation.condition), None)
+            .without_legend();
     let tiles = document.board.iter().flat_map(|column| column.tiles.clone()).collect();
-    let dots =
-        BoardColumn::new(tiles, ChartSync::Time, ChartWithNote::without_note(Ok(some_chart(plot))));
+    let chart = some_chart(plot).filter(|_| tabs != BuiltTabs::Only(ResultTab::Requests));
+    let dots = BoardColumn::new(tiles, ChartSync::Time, ChartWithNote::without_note(Ok(chart)));
     let mut usual = std::mem::take(&mut document.board).into_iter();
     let explorer = usual.next().and_then(|column| column.explorer);
     document.board = vec![BoardColumn { explorer, ..dots.with_height(BOARD_HEIGHT) }];
@@ -186,6 +190,8 @@ pub(super) fn summary_table(shown: &ShownRun) -> Option<Block> {
 pub(super) fn request_sections(shown: &ShownRun, filters: RunFilters) -> Vec<Section> {
     let (run, chosen) = (shown.whole, &filters.requests.cloned().unwrap_or_default());
     let mut requests = selected_requests(shown);
+    requests
+        .retain(|(_, request)| chosen.node.as_deref().is_none_or(|node| *node == *request.node));
     keep_group(run, &mut requests, chosen);
     let groups = split(run, &requests, chosen.color_by.as_ref());
     let plot = dots_plot(shown, &requests, &groups, chosen.opened).selecting_area();
@@ -205,7 +211,7 @@ pub(super) fn request_sections(shown: &ShownRun, filters: RunFilters) -> Vec<Sec
     };
 
     let mut panel = match chosen.area {
-        Some(_) => difference_blocks(&without_numbers(&requests), &is_in_area, is_approximate),
+        Some(_) => difference_blocks(run, &without_numbers(&requests), &is_in_area, is_approximate),
         None => finding_blocks(shown.selected, filters.requests.is_some()),
     };
     let opened = chosen.opened.and_then(|index| run.file.sample.requests.get(index));
@@ -257,6 +263,7 @@ fn finding_blocks(run: &RunView, is_in_page: bool) -> Vec<Block> {
 }
 
 fn difference_blocks(
+    run: &RunView,
     requests: &[&SampledRequest],
     is_selected: &dyn Fn(&SampledRequest) -> bool,
     is_approximate: bool,
@@ -278,8 +285,12 @@ fn difference_blocks(
         color,
         style: BarStyle::Solid,
     };
-    let rows = Vec::from_iter(terms.iter().map(|(term, shares)| BarRow {
-        name: capitalize(&name_term(term)),
+    let of_terms = terms.iter().map(|(term, shares)| (capitalize(&name_term(term)), *shares));
+    let of_stalls = explanation_of(run).and_then(|it| shares_in_stalls(it, requests, is_selected));
+    let differences =
+        of_terms.chain(of_stalls.map(|shares| ("Sent during a stall".into(), shares)));
+    let rows = Vec::from_iter(differences.map(|(name, shares)| BarRow {
+        name,
         bars: vec![
             bar("selected", shares.of_marked, ColorName::Accent),
             bar("others", shares.of_others, ColorName::Muted),
