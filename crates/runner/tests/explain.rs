@@ -23,6 +23,17 @@ fn each_planted_cause_is_named_and_no_other() {
     }
 }
 
+/// In these runs, only the time or the latency decides the value of a header.
+#[test]
+fn a_header_that_alternates_with_the_time_or_rounds_the_latency_is_no_cause() {
+    for (cause, requests, seed) in
+        [(Cause::Bursts, 7_908, 56), (Cause::Bursts, 6_809, 98), (Cause::LongTail, 1_123, 13)]
+    {
+        let file = run_with_cause(cause, requests, seed);
+        assert!(cause.is_named_in(&file), "{seed}: {}", headline_of(&build_run_view(&file)));
+    }
+}
+
 #[test]
 fn a_small_run_keeps_all_requests_and_a_large_one_their_number() {
     for (requests, is_complete) in [(1_000, true), (30_000, false)] {

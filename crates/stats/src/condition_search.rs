@@ -150,14 +150,23 @@ impl ConditionSearch<'_> {
         matching / known
     }
 
-    /// Whether the marked requests match more often than those that were sent around them. What only
-    /// changes with the time does not.
+    /// Whether the marked requests match more often than those that were sent around them, beyond
+    /// chance and by much. What only changes with the time does not.
     fn exceeds_neighbours(self, term: &FoundTerm, rows: &[usize]) -> bool {
+        let is_marked = |row: &usize| self.observations[*row].is_marked;
         let around = |at: usize| {
-            let near = &rows[at.saturating_sub(NEIGHBOURS)..rows.len().min(at + NEIGHBOURS + 1)];
-            self.share_in(term, near.iter().copied())
+            rows[at.saturating_sub(NEIGHBOURS)..rows.len().min(at + NEIGHBOURS + 1)].iter().copied()
         };
-        self.exceeds_chance(term, rows, &around)
+        let (mut own, mut of_others) = (0.0, 0.0);
+        for (at, row) in rows.iter().enumerate().filter(|(_, row)| is_marked(row)) {
+            let others = || around(at).filter(|row| !is_marked(row));
+            if let (Some(matches), Some(_)) = (self.matches(term, *row), others().next()) {
+                own += f64::from(u8::from(matches));
+                of_others += self.share_in(term, others());
+            }
+        }
+        of_others <= MAX_RELATIVE_SHARE * own
+            && self.exceeds_chance(term, rows, &|at| self.share_in(term, around(at)))
     }
 
     /// It allows for the choice among the attribute's values.

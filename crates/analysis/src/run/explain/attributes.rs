@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
+use fwit_quantities::units::parse_decimal;
 use fwit_run_file::explanation::{Attribute, Term, Test};
 use fwit_run_file::sampled_requests::{LabelSource, SampledRequest};
 use fwit_stats::condition_search::{
@@ -103,26 +104,31 @@ fn follows_time(requests: &[&SampledRequest], name: &str) -> bool {
 fn repeats_measurement(requests: &[&SampledRequest], name: &str) -> bool {
     /// A cache may repeat the header of another response.
     const MIN_SHARE: f64 = 0.9;
-    let number_in = |text: &str| {
-        let numbers = text
-            .split(|c: char| !c.is_ascii_digit() && c != '.')
-            .filter_map(fwit_quantities::units::parse_decimal);
-        numbers.reduce(f64::max)
+    // The values that round to its largest number, which may have a unit. `app-2` has no number.
+    let range_in = |text: &str| {
+        let numbers = text.split([' ', '=', ';', ',', '/']).filter_map(|word| {
+            let digits = word.trim_end_matches(char::is_alphabetic);
+            let decimals = digits.split_once('.').map_or(0, |(_, decimals)| decimals.len());
+            Some((parse_decimal(digits)?, 0.5 / libm::exp10(decimals as f64)))
+        });
+        let (number, error) = numbers.max_by(|a, b| a.0.total_cmp(&b.0))?;
+        Some([number - error, number + error])
     };
     let numbered =
-        Vec::from_iter(requests.iter().filter_map(|it| Some((*it, number_in(it.label(name)?)?))));
-    let holds = |test: &dyn Fn(&SampledRequest, f64) -> bool| {
-        numbered.iter().filter(|(it, number)| test(it, *number)).count() as f64
-            > MIN_SHARE * numbered.len() as f64
+        Vec::from_iter(requests.iter().filter_map(|it| Some((*it, range_in(it.label(name)?)?))));
+    // A 0 is within any latency.
+    let holds = |test: &dyn Fn(&SampledRequest, [f64; 2]) -> bool| {
+        let positive = || numbered.iter().filter(|(_, [low, _])| *low > 0.0);
+        positive().filter(|(it, range)| test(it, *range)).count() as f64
+            > MIN_SHARE * positive().count() as f64
     };
     let is_latency = |unit_us: f64| {
-        let sums = numbered.iter().fold([0.0; 2], |sums, (it, number)| {
-            [sums[0] + number * unit_us, sums[1] + it.took_us as f64]
+        let sums = numbered.iter().fold([0.0; 2], |sums, (it, [_, high])| {
+            [sums[0] + high * unit_us, sums[1] + it.took_us as f64]
         });
-        sums[0] >= sums[1] / 2.0
-            && holds(&|it, number| (number - 0.5) * unit_us <= it.took_us as f64)
+        sums[0] >= sums[1] / 2.0 && holds(&|it, [low, _]| low * unit_us <= it.took_us as f64)
     };
-    holds(&|it, number| it.received_bytes == Some(number as u64))
+    holds(&|it, [_, high]| it.received_bytes == Some(high as u64))
         || [1e6, 1e3, 1.0].into_iter().any(is_latency)
 }
 
@@ -214,5 +220,37 @@ impl<'a> AttributeTable<'a> {
             ValueTest::Below(bytes) => Test::Below(bytes),
         };
         Term { attribute: attribute.clone(), test }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_header_with_a_rounded_latency_is_no_attribute_but_one_with_a_numbered_name_is() {
+        let request = |index: u64| {
+            let took_us = if index.is_multiple_of(50) { 90_000 } else { 1_600 };
+            let is_slow = u8::from(took_us > 2_000);
+            let labels = [
+                ("x-backend", format!("app-{}", 2 + is_slow)),
+                ("x-response-time", format!("{}ms", took_us / 1_000)),
+                ("x-retries", is_slow.to_string()),
+                ("x-runtime", format!("{:.1}", took_us as f64 / 1e6)),
+            ];
+            SampledRequest {
+                at_us: 100_000 * index,
+                took_us,
+                has_headers: true,
+                labels: labels
+                    .into_iter()
+                    .map(|(name, value)| (name.into(), value.into()))
+                    .collect(),
+                ..SampledRequest::default()
+            }
+        };
+        let requests = Vec::from_iter((0..500).map(request));
+        let expected = ["x-backend", "x-retries"].map(|name| Attribute::Label(name.into()));
+        assert_eq!(list_attributes(&Vec::from_iter(&requests)), expected);
     }
 }
