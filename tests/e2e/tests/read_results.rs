@@ -6,5 +6,6 @@ mod experiment_setup;
 mod explore;
 mod extend;
 mod real;
+mod requests;
 mod result;
 mod sweeps;

@@ -286,6 +286,7 @@ mod tests {
             }),
             fault: Some(0),
             requests: RequestFilters {
+                node: Some("n 2".into()),
                 color_by: Some("X-Cache".into()),
                 group: Some(("node: n3".into(), Some("node".into()))),
                 area: Some([[0.5, 100.0], [2.0, 900.0]]),

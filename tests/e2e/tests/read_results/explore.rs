@@ -21,7 +21,7 @@ fn run_with_slow_writes(id: &str, slow_ms: u64) -> RunFile {
     })
 }
 
-fn start_browser(page: &PageServer, route: &str, width: u32) -> Browser {
+pub fn start_browser(page: &PageServer, route: &str, width: u32) -> Browser {
     let browser = Browser::start_headless_shell().unwrap();
     browser.resize_viewport(width, 800).unwrap();
     browser.open(&page.url(route)).unwrap();
@@ -29,7 +29,7 @@ fn start_browser(page: &PageServer, route: &str, width: u32) -> Browser {
     browser
 }
 
-fn import(browser: &Browser, files: &[RunFile], route: &str) {
+pub fn import(browser: &Browser, files: &[RunFile], route: &str) {
     let texts = Vec::from_iter(files.iter().map(|file| serde_json::to_string(file).unwrap()));
     let script = "for (const text of args[0]) await fwit.open(text); location.hash = args[1];";
     browser.eval(script, &[json!(texts), json!(route)]).unwrap();
@@ -44,7 +44,7 @@ fn open_regression(page: &PageServer, width: u32) -> Browser {
 }
 
 /// The window's coordinates of a point at this share of an element's width, near its top.
-fn point_in(browser: &Browser, selector: &str, share: f64) -> [f64; 2] {
+pub fn point_in(browser: &Browser, selector: &str, share: f64) -> [f64; 2] {
     wait(browser, &format!("document.querySelector({selector:?})?.checkVisibility()"));
     let script = "const element = document.querySelector(args[0]);
         element.scrollIntoView({ block: 'nearest' });
@@ -53,24 +53,24 @@ fn point_in(browser: &Browser, selector: &str, share: f64) -> [f64; 2] {
     serde_json::from_value(browser.eval(script, &[json!(selector), json!(share)]).unwrap()).unwrap()
 }
 
-fn send_mouse(browser: &Browser, event: &str, [x, y]: [f64; 2]) {
+pub fn send_mouse(browser: &Browser, event: &str, [x, y]: [f64; 2]) {
     let input = json!({ "type": event, "x": x, "y": y, "button": "left", "clickCount": 1 });
     browser.send_devtools_command("Input.dispatchMouseEvent", &input).unwrap();
 }
 
-fn click_with_mouse(browser: &Browser, selector: &str) {
+pub fn click_with_mouse(browser: &Browser, selector: &str) {
     let point = point_in(browser, selector, 0.5);
     send_mouse(browser, "mousePressed", point);
     send_mouse(browser, "mouseReleased", point);
 }
 
-fn send_touch(browser: &Browser, event: &str, point: Option<[f64; 2]>) {
+pub fn send_touch(browser: &Browser, event: &str, point: Option<[f64; 2]>) {
     let points = Vec::from_iter(point.map(|[x, y]| json!({ "x": x, "y": y })));
     let input = json!({ "type": event, "touchPoints": points });
     browser.send_devtools_command("Input.dispatchTouchEvent", &input).unwrap();
 }
 
-fn press_key(browser: &Browser, key: &str, with_shift: bool) {
+pub fn press_key(browser: &Browser, key: &str, with_shift: bool) {
     let input =
         json!({ "type": "keyDown", "key": key, "modifiers": if with_shift { 8 } else { 0 } });
     browser.send_devtools_command("Input.dispatchKeyEvent", &input).unwrap();
