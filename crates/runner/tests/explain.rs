@@ -1,13 +1,15 @@
 //! A run's sample, from the engine to the headline. `cargo xtask prove explanations` measures the
 //! error rates.
 
+use fwit_analysis::run::explain::attributes::list_attributes;
 use fwit_analysis::run::explain::group_changes::{GroupChanges, choose_split, has_other_median};
 use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
 use fwit_analysis::run::select::{RunSelection, build_selection_view};
 use fwit_analysis::run::summary::{build_first_screen_view, build_run_view};
 use fwit_analysis::run::view::{Measure, RunView};
 use fwit_quantities::sides::Sides;
-use fwit_run_file::sampled_requests::MAX_SAMPLED_REQUESTS;
+use fwit_run_file::explanation::Attribute;
+use fwit_run_file::sampled_requests::{MAX_SAMPLED_REQUESTS, SampledRequest};
 use fwit_test_support::planted_cause::{Cause, run_with_cause};
 use fwit_view_model::answer::Answer;
 
@@ -138,4 +140,28 @@ fn a_comparison_tells_a_grown_group_from_a_slower_one_also_in_repeats_and_links(
         };
         assert_eq!(figures(&of_links), figures(&of_pair));
     }
+}
+
+#[test]
+fn a_header_with_a_rounded_latency_is_no_attribute_but_one_with_a_numbered_name_is() {
+    let usual = run_with_cause(Cause::Chance, 100, 1).sample.requests.remove(0);
+    let request = |index: u64| {
+        let took_us = if index.is_multiple_of(50) { 90_000 } else { 1_600 };
+        let is_slow = u8::from(took_us > 2_000);
+        let labels = [
+            ("x-backend", format!("app-{}", 2 + is_slow)),
+            ("x-response-time", format!("{}ms", took_us / 1_000)),
+            ("x-retries", is_slow.to_string()),
+            ("x-runtime", format!("{:.1}", took_us as f64 / 1e6)),
+        ];
+        SampledRequest {
+            at_us: 100_000 * index,
+            took_us,
+            labels: labels.into_iter().map(|(name, value)| (name.into(), value.into())).collect(),
+            ..usual.clone()
+        }
+    };
+    let requests = Vec::from_iter((0..500).map(request));
+    let expected = ["x-backend", "x-retries"].map(|name| Attribute::Label(name.into()));
+    assert_eq!(list_attributes(&Vec::from_iter(&requests)), expected);
 }

@@ -152,7 +152,7 @@ fn no_text_of_a_result_overlaps_or_is_cut_off() {
                 let x_range = (is_over_time && generator.below(3) == 0).then_some([4.0, 8.0]);
                 let size = ChartSize::new(width, panel.height + free_height);
                 let view = Viewport { x_range, ..Viewport::default() };
-                record(find_text_problems(&**chart, &view, size, is_over_time));
+                record(find_text_problems(chart, &view, size, is_over_time));
             }
         }
         for explorer in document.board.iter().flat_map(|column| &column.explorer) {
@@ -169,7 +169,7 @@ fn no_text_of_a_result_overlaps_or_is_cut_off() {
                 let range = [None, Some([2.0, 4.0]), Some([4.0, 10.0]), Some([10.0, 11.0])]
                     [generator.below(4)];
                 let view = Viewport { range, ..Viewport::default() };
-                record(find_text_problems(&*chart, &view, ChartSize::new(width, height), true));
+                record(find_text_problems(&chart, &view, ChartSize::new(width, height), true));
             }
         }
     }

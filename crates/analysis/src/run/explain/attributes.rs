@@ -222,35 +222,3 @@ impl<'a> AttributeTable<'a> {
         Term { attribute: attribute.clone(), test }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_header_with_a_rounded_latency_is_no_attribute_but_one_with_a_numbered_name_is() {
-        let request = |index: u64| {
-            let took_us = if index.is_multiple_of(50) { 90_000 } else { 1_600 };
-            let is_slow = u8::from(took_us > 2_000);
-            let labels = [
-                ("x-backend", format!("app-{}", 2 + is_slow)),
-                ("x-response-time", format!("{}ms", took_us / 1_000)),
-                ("x-retries", is_slow.to_string()),
-                ("x-runtime", format!("{:.1}", took_us as f64 / 1e6)),
-            ];
-            SampledRequest {
-                at_us: 100_000 * index,
-                took_us,
-                has_headers: true,
-                labels: labels
-                    .into_iter()
-                    .map(|(name, value)| (name.into(), value.into()))
-                    .collect(),
-                ..SampledRequest::default()
-            }
-        };
-        let requests = Vec::from_iter((0..500).map(request));
-        let expected = ["x-backend", "x-retries"].map(|name| Attribute::Label(name.into()));
-        assert_eq!(list_attributes(&Vec::from_iter(&requests)), expected);
-    }
-}

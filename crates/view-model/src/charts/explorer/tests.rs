@@ -88,7 +88,7 @@ fn the_figures_of_a_dragged_range_equal_a_recount() {
         let from = f64::from(WARMUP_S) + 0.3 + below(u64::from(length_s) / 2) as f64;
         let to = from + f64::from(length_s) * (5 + below(40)) as f64 / 100.0;
         let view =
-            after_inputs(&*explored.chart, &frame, &Viewport::default(), &drag(&frame, [to, from]));
+            after_inputs(&explored.chart, &frame, &Viewport::default(), &drag(&frame, [to, from]));
         let [start, end] = view.range.unwrap();
         assert!(
             start <= from && to <= end + 1e-6 && end - start < to - from + 21.0,
@@ -138,7 +138,7 @@ fn a_tail_has_enough_samples_or_gives_way_to_a_lower_one() {
         let files = [0, 1].map(|seed| run(seed, length_s, per_s, |_| 1));
         let (explored, frame) = enlarged(&files, EnlargedView::default());
         assert_eq!(explored.keys.get(1).map(|key| key.label.as_str()), key);
-        let tooltip = tooltip_at(&*explored.chart, &frame, 9.5);
+        let tooltip = tooltip_at(&explored.chart, &frame, 9.5);
         assert_eq!(tooltip.heading, "7–8 s");
         assert_eq!(tooltip.rows[0].cells[0].text == "–", per_s < 6, "{tooltip:?}");
         if per_s == 50 {
@@ -156,7 +156,7 @@ fn only_the_seconds_of_a_planted_regression_have_a_colour() {
     let (explored, frame) =
         enlarged(&files, EnlargedView { shows_difference: true, ..EnlargedView::default() });
     for t_s in WARMUP_S..62 {
-        let tooltip = tooltip_at(&*explored.chart, &frame, f64::from(t_s) + 0.5);
+        let tooltip = tooltip_at(&explored.chart, &frame, f64::from(t_s) + 0.5);
         let TooltipCell { text, color } = &tooltip.rows[2].cells[0];
         assert_eq!(
             *color,
@@ -174,7 +174,7 @@ fn a_change_has_no_colour_if_the_runs_are_not_comparable() {
     let view = EnlargedView { shows_difference: true, ..EnlargedView::default() };
     let (_, frame) = enlarged(&files, view);
     let color_of = |explorer: TimeExplorer| {
-        tooltip_at(&*explore(&Arc::new(explorer), &view).unwrap().chart, &frame, 20.5).rows[2].cells
+        tooltip_at(&explore(&Arc::new(explorer), &view).unwrap().chart, &frame, 20.5).rows[2].cells
             [0]
         .color
     };
@@ -192,7 +192,7 @@ fn a_range_is_selected_resized_and_zoomed_by_keys_and_handles() {
     use ChartKeyboardKey::{Enter, Escape, Home, Right};
     let files = [0, 1].map(|seed| run(seed, 20, 10, |_| 1));
     let (explored, frame) = enlarged(&files, EnlargedView { column: 2, ..EnlargedView::default() });
-    let chart = &*explored.chart;
+    let chart = &explored.chart;
     let key = |key| ChartInput::Key { key, shift: false };
     let extend = ChartInput::Key { key: Right, shift: true };
     let selected = after_inputs(
@@ -244,7 +244,7 @@ fn the_median_and_the_band_have_no_gaps_at_a_low_or_uneven_rate() {
         });
         let (explored, frame) = enlarged(&files, EnlargedView::default());
         for t_s in WARMUP_S..62 {
-            let tooltip = tooltip_at(&*explored.chart, &frame, f64::from(t_s) + 0.5);
+            let tooltip = tooltip_at(&explored.chart, &frame, f64::from(t_s) + 0.5);
             let cells = &tooltip.rows[1].cells;
             assert!(cells.iter().all(|cell| cell.text != "–"), "{per_s}/s: {tooltip:?}");
             let median_ms = figure_ms(&cells[0].text, "").unwrap();
@@ -264,7 +264,7 @@ fn one_step_of_a_coarse_link_has_no_colour() {
             file
         });
         let (explored, frame) = enlarged(&files, EnlargedView::default());
-        assert_eq!(tooltip_at(&*explored.chart, &frame, 9.5).rows[2].cells[0].color, color);
+        assert_eq!(tooltip_at(&explored.chart, &frame, 9.5).rows[2].cells[0].color, color);
     }
 }
 
@@ -280,7 +280,7 @@ fn a_tail_never_blends_the_phases_of_a_fault() {
     }];
     let (explored, frame) = enlarged(&[run(0, 40, 50, |_| 1), faulty], EnlargedView::default());
     for t_s in WARMUP_S..42 {
-        let tooltip = tooltip_at(&*explored.chart, &frame, f64::from(t_s) + 0.5);
+        let tooltip = tooltip_at(&explored.chart, &frame, f64::from(t_s) + 0.5);
         let tail_ms = figure_ms(&tooltip.rows[1].cells[1].text, "").unwrap();
         assert_eq!(tail_ms > 300.0, during.contains(&t_s), "{tooltip:?}");
     }
@@ -302,7 +302,7 @@ fn latencies_say_how_many_timeouts_they_leave_out() {
         let view = Viewport { range: Some([8.0, 12.0]), ..Viewport::default() };
         let text = explored.chart.describe_range(&view);
         assert_eq!(text.ends_with(", 6 timeouts left out"), has_timeouts, "{text}");
-        let rows = tooltip_at(&*explored.chart, &frame, 10.5).rows;
+        let rows = tooltip_at(&explored.chart, &frame, 10.5).rows;
         let timeouts = rows.iter().find(|row| row.label.starts_with("timeouts"));
         assert_eq!(timeouts.map(|row| row.cells[0].text.as_str()), has_timeouts.then_some("3"));
     }
