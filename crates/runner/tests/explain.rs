@@ -90,7 +90,9 @@ fn a_link_keeps_the_finding_of_its_selection_without_the_sample() {
     let linked = decode_run_link(&encode_run_link(&file, &options).unwrap()).unwrap();
     assert!(linked.sample.is_empty());
     let headline = headline_of(&build_run_view(&file));
-    assert!(headline.contains("went to n2, which stalled 5 times, about every"), "{headline}");
+    let period_s = (file.window.measured_s / 5.0).round();
+    let expected = format!("went to n2, which stalled 5 times, about every {period_s} s.");
+    assert!(headline.contains(&expected), "{headline}");
     assert_eq!(headline_of(&build_first_screen_view(&linked, Measure::Cluster)), headline);
     let [sent, received] =
         [&file, &linked].map(|file| headline_of(&build_selection_view(file, &selection).run));

@@ -11,7 +11,7 @@ use fwit_run_file::sampled_requests::LabelSource;
 use fwit_stats::slow_group::SlowGroup;
 
 use crate::number_format::{format_bytes, format_elapsed, format_percent};
-use crate::run::duration_format::format_approximate_duration;
+use crate::run::duration_format::format_whole_seconds;
 use crate::run::time_origin::time_origin_s;
 
 /// `X-Cache`, `?size`, `node`.
@@ -205,16 +205,18 @@ fn format_time(run: &RunView, at_s: f64) -> String {
     format_elapsed(at_s - f64::from(time_origin_s(&[run])))
 }
 
+fn format_rounded_duration(s: f64) -> String {
+    if s < 3.0 { format!("{s:.1} s") } else { format_whole_seconds(Micros::from_secs(s.round())) }
+}
+
 fn describe_period(period_s: Option<f64>) -> String {
-    period_s
-        .map(|s| format!(", about every {}", format_approximate_duration(s)))
-        .unwrap_or_default()
+    period_s.map(|s| format!(", about every {}", format_rounded_duration(s))).unwrap_or_default()
 }
 
 fn describe_time(run: &RunView, when: &TimePattern) -> String {
     match when {
         TimePattern::AtStart { length_s } => {
-            format!("in the first {}", format_approximate_duration(*length_s))
+            format!("in the first {}", format_rounded_duration(*length_s))
         }
         TimePattern::Fault(name) => format!("during “{name}”"),
         TimePattern::Stage(number) => format!("in stage {number}"),
