@@ -83,6 +83,10 @@ impl GroupFigures {
         {
             return Some(figures);
         }
+        // A node that stalls raises the means of its clients, and the sample says more about that.
+        if run.file.explanations.slow.as_ref().is_some_and(|(_, it)| !it.is_empty()) {
+            return None;
+        }
         let kind = dividing_kind(run)
             .filter(|_| run.latency_groups.of_client.iter().all(Option::is_some))?;
         let groups = run.latency_groups.groups.iter().map(|group| {
