@@ -84,7 +84,7 @@ impl GroupFigures {
             return Some(figures);
         }
         // A node that stalls raises the means of its clients, and the sample says more about that.
-        if run.file.explanations.slow.as_ref().is_some_and(|(_, it)| !it.is_empty()) {
+        if run.file.explanations.explain_slow_requests() {
             return None;
         }
         let kind = dividing_kind(run)
