@@ -6,6 +6,7 @@ pub mod changes;
 pub mod compared_runs;
 pub mod figures;
 pub(crate) mod finding;
+pub mod focus;
 pub mod input;
 pub mod json;
 pub(crate) mod ranking;

@@ -7,9 +7,7 @@ pub(crate) mod run;
 use fwit_analysis::experiment::OverallVerdict;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::grouping::Grouping;
-use fwit_analysis::judgement::JudgedMetric;
 use fwit_analysis::judgement::series::JudgedStep;
-use fwit_analysis::judgement::standings::Standings;
 use fwit_analysis::run::view::RunView;
 
 use self::live::LiveFinding;
@@ -18,6 +16,7 @@ pub use self::run::{FilteredRun, HeadlinePlace};
 use crate::caveat::{Caveat, CaveatSet};
 use crate::comparison::caveats::find_caveats_of_list;
 use crate::comparison::finding::ComparisonFinding;
+use crate::comparison::focus::Focus;
 use crate::comparison::input::{HeadlineInput, ShownFigures};
 use crate::comparison::ranking::rank_listed;
 use crate::library::trend::{PlanChange, RunTrend};
@@ -77,20 +76,6 @@ pub(crate) struct Findings<'a> {
     /// The index in `leading` of the finding that is about the reader's selection.
     pub of_selection: Option<usize>,
     pub focus: Focus,
-}
-
-/// What the verdict of a comparison is about.
-#[derive(Clone, Debug, Default)]
-pub struct Focus {
-    /// The judged figures that it names.
-    pub figures: Vec<JudgedMetric>,
-    /// Whether they are those of a step in a series.
-    pub is_of_step: bool,
-    /// Its cell of the table.
-    pub row: usize,
-    pub group: usize,
-    /// One for each row. Empty unless more than two groups are ranked.
-    pub standings: Vec<Standings>,
 }
 
 pub(crate) fn rank_findings(results: Results<'_>) -> Findings<'_> {

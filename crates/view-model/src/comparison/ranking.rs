@@ -29,7 +29,7 @@ use super::changes::{ChangedSide, SideEffect, side_effects};
 use super::finding::ComparisonFinding;
 use super::input::HeadlineInput;
 use crate::caveat::CaveatSet;
-use crate::findings::Focus;
+use crate::comparison::focus::Focus;
 use crate::library::trend::RunTrend;
 use crate::run::read_routing::StaleReads;
 

@@ -9,8 +9,8 @@ use fwit_analysis::judgement::{
 
 use super::{BASELINE, ONLY_ROW, RankedFindings, find_other_load};
 use crate::comparison::finding::{ComparisonFinding, StaleShare, Winners};
+use crate::comparison::focus::Focus;
 use crate::comparison::input::HeadlineInput;
-use crate::findings::Focus;
 use crate::run::read_routing::StaleReads;
 
 /// The second line of a sweep has room for this many outcomes besides that of the headline.

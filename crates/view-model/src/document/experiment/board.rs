@@ -13,11 +13,11 @@ use super::ONLY_ROW;
 use crate::charts::value_axis::{extent_of, latency_axis};
 use crate::charts::{ChartWithNote, OptionalChart};
 use crate::comparison::figures::{Figures, error_metric};
+use crate::comparison::focus::Focus;
 use crate::document::chart_blocks::TAB_CHART_HEIGHT;
 use crate::document::comparison::subject::{board_metrics, named_tile};
 use crate::document::{Block, BoardColumn, ChartSync, charts_block};
 use crate::experiment::{pairs_chart, variant_runs};
-use crate::findings::Focus;
 use crate::run::endpoints::EndpointLabels;
 
 const MAX_METRIC_COLUMNS: usize = 3;
