@@ -145,9 +145,9 @@ fn draw_chart(
         Caption { title: String::new(), legend: Vec::new(), notes }.append_to(&mut scene, &measure);
         return Some(scene);
     };
-    let view = document.viewport_of(panel, &**chart);
+    let view = document.viewport_of(panel, chart);
     let mut scene = chart.draw(&view, ChartSize::new(width, panel.height), &measure).scene;
-    let mut caption = panel.caption(&**chart, &view);
+    let mut caption = panel.caption(chart, &view);
     // Tiles title the small charts.
     if document.enlarged.is_none() {
         caption.title.clear();

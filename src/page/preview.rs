@@ -45,7 +45,7 @@ pub fn show_link_preview() -> Option<()> {
         let host = set_height(&main, &selector, &panel.css_height())?;
         if let Ok(Some(chart)) = &panel.chart {
             let x_range = time_range.filter(|_| panel.link == ChartSync::Time);
-            paint_chart_once(&host, &**chart, &Viewport { x_range, ..Viewport::default() })?;
+            paint_chart_once(&host, chart, &Viewport { x_range, ..Viewport::default() })?;
         }
     }
     Some(())

@@ -269,7 +269,7 @@ impl PlotCanvases {
         panel: &ChartPanel,
     ) {
         let (chart, view) = (self.signals.chart.get_untracked(), self.signals.view.get_untracked());
-        let caption = panel.caption(&*chart, &view);
+        let caption = panel.caption(&chart, &view);
         let result = self
             .plot
             .with_value(|plot| plot.as_ref().map(|plot| save(plot, self.signals, caption)));
