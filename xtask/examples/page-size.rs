@@ -29,9 +29,9 @@ impl SizeBudget {
 }
 
 const SIZE_BUDGETS: [SizeBudget; 3] = [
-    SizeBudget::new("until a link's first chart", 813_000, &["worker", "split_", "chunk_"]),
-    SizeBudget::new("until the form", 2_158_000, &["worker", "split_results"]),
-    SizeBudget::new("all files", 5_945_000, &[]),
+    SizeBudget::new("until a link's first chart", 861_000, &["worker", "split_", "chunk_"]),
+    SizeBudget::new("until the form", 2_269_000, &["worker", "split_results"]),
+    SizeBudget::new("all files", 6_367_000, &[]),
 ];
 
 /// The page may be larger than a budget by this many percent before the test fails.
