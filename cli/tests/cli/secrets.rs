@@ -178,8 +178,12 @@ fn prepare(folder: &Path, source: Source, kind: Kind, url: &str) -> (Vec<String>
             count += 2;
         }
         fs::write(folder.join("input.json"), file.to_string()).unwrap();
-        fs::write(folder.join("users.csv"), "token,password\nUnsaved7cell,Unsaved7column\n")
-            .unwrap();
+        // The sample has no value that only the requests of one row have received.
+        fs::write(
+            folder.join("users.csv"),
+            "token,password\n".to_owned() + &"Unsaved7cell,Unsaved7column\n".repeat(2),
+        )
+        .unwrap();
         args.push("input.json");
         if kind != Kind::PrintedPlan {
             args.extend(["--data", "users=users.csv", "--key-env", "LOGIN"]);
@@ -394,6 +398,7 @@ _ => (200, json!({})),
         let folder = folder.path();
         fs::create_dir(folder.join("out")).unwrap();
         fs::write(folder.join("plan.json"), flow_with_secrets(&api.serve()).to_string()).unwrap();
+        // The sample has no value that only the requests of one row have received.
         fs::write(folder.join("users.csv"), format!("word\nUnsaved7cell{SIGNS}\n")).unwrap();
 
         let mut outputs = Vec::new();
