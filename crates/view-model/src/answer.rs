@@ -4,8 +4,9 @@ use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::run::view::RunView;
 
 use crate::caveat_lines::Caveats;
+use crate::comparison::focus::Focus;
 use crate::findings::{
-    self, FilteredRun, Finding, Findings, Focus, HeadlinePlace, Results, rank_findings,
+    self, FilteredRun, Finding, Findings, HeadlinePlace, Results, rank_findings,
 };
 use crate::headline::Headline;
 use crate::run::endpoints::EndpointLabels;
