@@ -233,11 +233,12 @@ fn a_saved_experiment_keeps_its_verdict_and_explains_it_after_added_pairs() {
     assert!(!stored_headline(&view).starts_with("No "), "{}", stored_headline(&view));
 }
 
-/// They are written anew from the periods whenever an experiment is opened.
+/// The sentences, and the ratio that they show, are written anew from the periods whenever an
+/// experiment is opened.
 fn remove_sentences_of_comparisons(value: &mut Value) {
     match value {
         Value::Object(fields) => {
-            fields.retain(|name, _| !["headline", "text"].contains(&name.as_str()));
+            fields.retain(|name, _| !["headline", "text", "ratio"].contains(&name.as_str()));
             fields.values_mut().for_each(remove_sentences_of_comparisons);
         }
         Value::Array(items) => items.iter_mut().for_each(remove_sentences_of_comparisons),
