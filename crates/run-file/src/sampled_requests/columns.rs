@@ -28,8 +28,11 @@ pub(super) struct Columns {
     weight: Vec<f64>,
     numbers: BTreeMap<String, Numbers>,
     texts: BTreeMap<String, Texts>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     server_us: BTreeMap<String, Numbers>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     labels: BTreeMap<String, Texts>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     constant_labels: BTreeMap<String, String>,
 }
 
