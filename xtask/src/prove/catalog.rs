@@ -65,15 +65,6 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
         ]),
     },
     ValidationProof {
-        name: "explanations",
-        description: "how often the explanation of slow requests is right (docs/dev/evidence.md)",
-        duration: "5 min",
-        method: ProofMethod::Studies(&[StudyInvocation {
-            name: "explanation_rates",
-            arguments: &[],
-        }]),
-    },
-    ValidationProof {
         name: "steps",
         description: "how many steps the trend finds, next to Apache Otava (docs/dev/evidence.md)",
         duration: "2 min",
@@ -108,6 +99,15 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
             }]),
             ProofMethod::EndToEnd("gate::", EnvVariable::new("FWIT_GATE", "all")),
         ]),
+    },
+    ValidationProof {
+        name: "explanations",
+        description: "how often the explanation of slow requests is right (docs/dev/evidence.md)",
+        duration: "5 min",
+        method: ProofMethod::Studies(&[StudyInvocation {
+            name: "explanation_rates",
+            arguments: &[],
+        }]),
     },
     ValidationProof {
         name: "groups",
