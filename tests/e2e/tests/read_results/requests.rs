@@ -97,7 +97,7 @@ fn the_reader_selects_opens_colours_and_filters_the_requests_of_a_stalling_node(
     wait_for_dots(&browser, "node: n3", "node: n2");
 
     let phone = start_browser(&page, "#/runs", 400);
-    import(&phone, std::slice::from_ref(&file), "#/run/run3?show=charts");
+    import(&phone, std::slice::from_ref(&file), "#/run/run3?show=charts&op=get");
     send_touch(&phone, "touchStart", Some(point_in_dots(&phone, [0.5, 0.78])));
     send_touch(&phone, "touchEnd", None);
     wait(&phone, "location.hash.includes('request=')");

@@ -51,9 +51,10 @@ fn explanation_of(run: &RunView) -> Option<&Explanation> {
 
 /// Those of the selected operations, nodes and seconds.
 fn selected_requests<'a>(ShownRun { whole, selection, .. }: &ShownRun<'a>) -> Vec<Numbered<'a>> {
-    let ops = selection.selected_operations(&whole.file);
+    let ops = whole.ops.iter().filter(|(op, kind)| selection.includes_operation(op, *kind));
+    let ops = Vec::from_iter(ops.map(|(op, _)| op));
     let is_selected = |(_, request): &Numbered| {
-        ops.as_ref().is_none_or(|ops| ops.iter().any(|op| **op == *request.op))
+        ops.iter().any(|op| **op == *request.op)
             && selection.includes_node(&request.node)
             && selection.seconds.is_none_or(|(from, to)| {
                 (u64::from(from)..u64::from(to)).contains(&(request.end_us() / 1_000_000))
