@@ -20,11 +20,6 @@ impl Explanations {
         self.slow.is_none() && self.failed.is_none() && self.compared.is_none()
     }
 
-    /// Whether they say what the slow requests have in common, or when they were sent.
-    pub fn explain_slow_requests(&self) -> bool {
-        self.slow.as_ref().is_some_and(|(_, explanation)| !explanation.is_empty())
-    }
-
     /// For a part of a run whose own times count from `start_s`. It has no start of its own, and
     /// other times of the stages.
     pub fn start_at(&mut self, start_s: f64) {

@@ -101,7 +101,17 @@ fn a_link_keeps_the_finding_of_its_selection_without_the_sample() {
 
 #[test]
 fn slow_requests_without_a_cause_are_called_so() {
-    let headline = headline_of(&build_run_view(&run_with_cause(Cause::Chance, 2_000, 4)));
+    let mut file = run_with_cause(Cause::Chance, 2_000, 4);
+    // As if these clients had got most of them.
+    for client in file.clients.iter_mut().take(10) {
+        client.ops.values_mut().for_each(|op| (op.mean_us, op.sd_us) = (1e6, 1.0));
+    }
+    let run = build_run_view(&file);
+    let headline = headline_of(&run);
+    assert!(
+        run.latency_groups.has_multiple_groups() && !headline.contains("clients"),
+        "{headline}"
+    );
     assert!(headline.contains("Nothing that fwit records sets the slow ones apart."), "{headline}");
 }
 

@@ -10,11 +10,11 @@ use crate::number_format::{format_integer, format_ms};
 /// Groups of clients leave the first two colours to compared runs.
 const FIRST_GROUP_COLOR: usize = 2;
 
-/// A sample says more about its requests. Groups of clients are not in it, so they stay unless it
-/// explains them better than their home nodes do.
+/// A sample says more about its requests. Groups of clients are not in it, so they stay, unless
+/// they may be only the clients that happened to get the slow requests.
 fn lacks_findings(run: &RunView) -> bool {
     let has_other_groups =
-        run.latency_groups.has_multiple_groups() && !run.file.explanations.explain_slow_requests();
+        run.latency_groups.has_multiple_groups() && run.file.explanations.slow.is_none();
     run.clients.is_empty()
         || !run.file.sample.is_empty() && !run.client_groups.has_groups() && !has_other_groups
 }

@@ -83,8 +83,8 @@ impl GroupFigures {
         {
             return Some(figures);
         }
-        // A node that stalls raises the means of its clients, and the sample says more about that.
-        if run.file.explanations.explain_slow_requests() {
+        // A few slow requests raise the means of the clients that happen to get them.
+        if run.file.explanations.slow.is_some() {
             return None;
         }
         let kind = dividing_kind(run)
