@@ -1,7 +1,7 @@
 //! A run's sample, from the engine to the headline. `cargo xtask prove explanations` measures the
 //! error rates.
 
-use fwit_analysis::run::explain::attributes::list_attributes;
+use fwit_analysis::run::explain::attributes::{AttributeTable, list_attributes};
 use fwit_analysis::run::explain::group_changes::{GroupChanges, choose_split, has_other_median};
 use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
 use fwit_analysis::run::select::{RunSelection, build_selection_view};
@@ -176,4 +176,16 @@ fn a_header_with_a_rounded_latency_is_no_attribute_but_one_with_a_numbered_name_
     let requests = Vec::from_iter((0..500).map(request));
     let expected = ["x-backend", "x-retries"].map(|name| Attribute::Label(name.into()));
     assert_eq!(list_attributes(&Vec::from_iter(&requests)), expected);
+}
+
+#[test]
+fn a_few_consecutive_requests_differ_in_nothing() {
+    let file = run_with_cause(Cause::Chance, 1_000, 5);
+    let requests = Vec::from_iter(&file.sample.requests);
+    let has_difference = |selected: &&[&SampledRequest]| {
+        let is_selected = |request: &SampledRequest| selected.contains(&request);
+        let attributes = vec![Attribute::Client, Attribute::Key];
+        !AttributeTable::new(&requests, attributes, &is_selected).rank_terms().is_empty()
+    };
+    assert_eq!(requests.chunks(4).take(30).filter(has_difference).count(), 0);
 }

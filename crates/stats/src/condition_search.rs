@@ -1,6 +1,8 @@
 //! Finds the condition on one or two attributes that sets the marked requests of a weighted sample
 //! apart. Half of the run suggests it, and the other half must confirm it.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use crate::distributions::binomial_cdf;
 
 /// A condition names at most so many values of an attribute.
@@ -166,22 +168,21 @@ impl ConditionSearch<'_> {
             }
         }
         of_others <= MAX_RELATIVE_SHARE * own
-            && self.exceeds_chance(term, rows, &|at| self.share_in(term, around(at)))
+            && self.p_value(term, rows, &|at| self.share_in(term, around(at))) < SIGNIFICANCE_LEVEL
     }
 
     /// It allows for the choice among the attribute's values.
     fn is_significant(self, term: &FoundTerm, rows: &[usize]) -> bool {
         let share = self.share_in(term, rows.iter().copied());
-        self.exceeds_chance(term, rows, &|_| share)
+        let values = BTreeSet::from_iter(self.attributes[term.0].values.iter().flatten()).len();
+        let named = if let ValueTest::OneOf(named) = &term.1 { named.len() } else { 1 };
+        let choices: f64 =
+            (0..named).map(|index| (values - index) as f64 / (index + 1) as f64).product();
+        self.p_value(term, rows, &|_| share) * choices < SIGNIFICANCE_LEVEL
     }
 
     /// `chance` is the probability of a match, by the position in `rows`.
-    fn exceeds_chance(
-        self,
-        term: &FoundTerm,
-        rows: &[usize],
-        chance: &dyn Fn(usize) -> f64,
-    ) -> bool {
+    fn p_value(self, term: &FoundTerm, rows: &[usize], chance: &dyn Fn(usize) -> f64) -> f64 {
         let (mut count, mut misses, mut expected) = (0, 0, 0.0);
         for (at, row) in
             rows.iter().enumerate().filter(|(_, row)| self.observations[**row].is_marked)
@@ -191,7 +192,7 @@ impl ConditionSearch<'_> {
             misses += u64::from(!matches);
             expected += chance(at);
         }
-        count > 0 && binomial_cdf(misses, count, 1.0 - expected / count as f64) < SIGNIFICANCE_LEVEL
+        if count == 0 { 1.0 } else { binomial_cdf(misses, count, 1.0 - expected / count as f64) }
     }
 
     fn best_term(self, attribute: usize, rows: &[usize]) -> Option<Candidate> {
@@ -234,7 +235,7 @@ fn entropy(weights: Weights) -> f64 {
 
 /// By ascending value.
 fn tally(values: impl Iterator<Item = (u64, Observation)>) -> Vec<(u64, Weights)> {
-    let mut cells = std::collections::BTreeMap::<u64, Weights>::new();
+    let mut cells = BTreeMap::<u64, Weights>::new();
     for (value, Observation { weight, is_marked }) in values {
         cells.entry(value).or_default()[usize::from(!is_marked)] += weight;
     }
