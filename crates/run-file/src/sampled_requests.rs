@@ -16,6 +16,10 @@ pub const MAX_SAMPLED_REQUESTS: usize = 2_500;
 pub const MAX_SAMPLE_BYTES: usize = 150_000;
 /// A header or a part of the URL with more values is no label.
 pub const MAX_LABEL_VALUES: usize = 20;
+/// Takes the place of a value that only one user has received.
+pub const OWN_VALUE: &str = "…";
+/// Takes the place of all values of a header that has too many, if some responses lack it.
+const ANY_VALUE: &str = "(any)";
 /// Of labels, and of server timings.
 const MAX_NAMES: usize = 60;
 
@@ -218,7 +222,7 @@ pub fn round_weight(weight: f64) -> f64 {
     if weight < 100.0 { (weight * 100.0).round() / 100.0 } else { weight.round() }
 }
 
-/// Removes the labels that have too many values, and takes out the headers that have only one.
+/// Removes the values of the labels that have too many, and takes out the headers that have only one.
 fn select_labels(requests: &mut [SampledRequest]) -> BTreeMap<String, String> {
     let mut by_name = BTreeMap::<Text, (usize, BTreeSet<Text>)>::new();
     for (name, value) in requests.iter().flat_map(|request| &request.labels) {
@@ -230,21 +234,33 @@ fn select_labels(requests: &mut [SampledRequest]) -> BTreeMap<String, String> {
     }
     let responses = requests.iter().filter(|request| request.has_headers).count();
     let (mut constant, mut varying) = (BTreeMap::new(), BTreeSet::new());
-    let with_few_values =
-        by_name.into_iter().filter(|(_, (_, values))| values.len() <= MAX_LABEL_VALUES);
-    for (name, (count, values)) in with_few_values.take(MAX_NAMES) {
-        let is_in_all = count == responses && LabelSource::from_name(&name) == LabelSource::Header;
+    let mut without_values = BTreeSet::new();
+    for (name, (count, values)) in by_name {
+        let is_header = LabelSource::from_name(&name) == LabelSource::Header;
+        let (is_in_all, has_many) =
+            (is_header && count == responses, values.len() > MAX_LABEL_VALUES);
         match values.first().filter(|_| is_in_all && values.len() == 1) {
+            _ if constant.len() + varying.len() == MAX_NAMES => break,
             Some(value) => drop(constant.insert(name.to_string(), value.to_string())),
-            None => drop(varying.insert(name)),
+            None if has_many && (is_in_all || !is_header) => {}
+            None => {
+                without_values.extend(has_many.then(|| name.clone()));
+                varying.insert(name);
+            }
         }
     }
+    let any_value = Text::from(ANY_VALUE);
     let timings = BTreeSet::from_iter(
         requests.iter().flat_map(|it| &it.server_us).map(|(name, _)| name.clone()),
     );
     let last_timing = timings.into_iter().take(MAX_NAMES).next_back().unwrap_or_default();
     for request in requests {
         request.labels.retain(|(name, _)| varying.contains(name));
+        for (_, value) in
+            request.labels.iter_mut().filter(|(name, _)| without_values.contains(name))
+        {
+            value.clone_from(&any_value);
+        }
         request.server_us.retain(|(name, _)| *name <= last_timing);
     }
     constant

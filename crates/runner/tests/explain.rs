@@ -9,7 +9,9 @@ use fwit_analysis::run::summary::{build_first_screen_view, build_run_view};
 use fwit_analysis::run::view::{Measure, RunView};
 use fwit_quantities::sides::Sides;
 use fwit_run_file::explanation::Attribute;
-use fwit_run_file::sampled_requests::{MAX_SAMPLED_REQUESTS, SampledRequest};
+use fwit_run_file::sampled_requests::{
+    MAX_SAMPLE_BYTES, MAX_SAMPLED_REQUESTS, OWN_VALUE, SampledRequest, SampledRequests,
+};
 use fwit_test_support::planted_cause::{Cause, run_with_cause};
 use fwit_view_model::answer::Answer;
 
@@ -188,4 +190,19 @@ fn a_few_consecutive_requests_differ_in_nothing() {
         !AttributeTable::new(&requests, attributes, &is_selected).rank_terms().is_empty()
     };
     assert_eq!(requests.chunks(4).take(30).filter(has_difference).count(), 0);
+}
+
+#[test]
+fn a_missing_header_with_many_values_is_a_cause_and_a_masked_value_is_none() {
+    let mut file = run_with_cause(Cause::Chance, 2_000, 4);
+    let from_us = build_run_view(&file).file.explanations.slow.unwrap().0.from_us;
+    let mut requests = std::mem::take(&mut file.sample.requests);
+    for (index, request) in requests.iter_mut().enumerate() {
+        let is_slow = request.took_us >= from_us;
+        request.labels = vec![("a-plan".into(), if is_slow { OWN_VALUE } else { "free" }.into())];
+        request.labels.extend((!is_slow).then(|| ("age".into(), index.to_string().into())));
+    }
+    file.sample = SampledRequests::new(requests, MAX_SAMPLE_BYTES);
+    let headline = headline_of(&build_run_view(&file));
+    assert!(headline.ends_with("All of the slow ones have no Age."), "{headline}");
 }

@@ -8,11 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::secret::{ForeignText, Redactor, is_secret_header, mask_if_random, quotable_parts};
 use fwit_quantities::units::{Micros, parse_decimal};
-use fwit_run_file::sampled_requests::{SampledRequest, Text};
+use fwit_run_file::sampled_requests::{OWN_VALUE, SampledRequest, Text};
 use fwit_stats::error_groups::DataLine;
 
-/// Takes the place of a value that only one user has received.
-const OWN_VALUE: &str = "…";
 /// Of a name, a key or an ID, bytes.
 const MAX_TEXT_BYTES: usize = 100;
 const SERVER_TIMING: &str = "server-timing";

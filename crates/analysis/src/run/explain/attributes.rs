@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_quantities::units::parse_decimal;
 use fwit_run_file::explanation::{Attribute, Term, Test};
-use fwit_run_file::sampled_requests::{LabelSource, SampledRequest};
+use fwit_run_file::sampled_requests::{LabelSource, OWN_VALUE, SampledRequest};
 use fwit_stats::condition_search::{
     AttributeValues, ConditionSearch, FoundTerm, Observation, Shares, ValueTest,
 };
@@ -44,7 +44,7 @@ pub fn value_of<'a>(request: &'a SampledRequest, attribute: &Attribute) -> Optio
         Attribute::NewConnection => flag(request.opened_connection?),
         Attribute::Key => &request.key,
         Attribute::DataLines => &request.data_lines,
-        Attribute::Label(name) => request.label(name)?,
+        Attribute::Label(name) => request.label(name).filter(|value| *value != OWN_VALUE)?,
     };
     Some(Value::Text(text.into()))
 }
