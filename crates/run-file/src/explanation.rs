@@ -46,6 +46,8 @@ pub struct Explanation {
     pub server_us: Option<(String, u64)>,
     /// The operation's successful requests, split by the attributes of the condition.
     pub groups: Vec<RequestGroup>,
+    /// Whether the sample has too few of them to confirm most conditions.
+    pub are_few: bool,
     /// Whether the sample lacks some requests.
     pub is_approximate: bool,
 }

@@ -24,6 +24,9 @@ const MIN_EXCESS_US: u64 = 1_000;
 /// Without a condition, a smaller one may be any machine's scheduling, µs.
 const MIN_UNEXPLAINED_EXCESS_US: u64 = 20_000;
 
+/// With fewer, half of them can't confirm a condition that every second request meets.
+const FEW_REQUESTS: usize = 16;
+
 /// `measured` has the file's histograms.
 pub(super) fn explain_run(file: &RunFile, measured: &Measurements) -> Explanations {
     let mut by_op = BTreeMap::<&str, Vec<&SampledRequest>>::new();
@@ -116,6 +119,7 @@ fn explain(
         op,
         share: weight_of(known.clone().filter(|it| meets(it, &condition))) / weight_of(known),
         when: time_pattern::find_period(file, requests, &marked),
+        are_few: marked.len() < FEW_REQUESTS,
         is_approximate: requests.iter().any(|request| request.weight > 1.0),
         condition,
         ..Explanation::default()

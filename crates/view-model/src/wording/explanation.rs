@@ -170,6 +170,9 @@ fn describe(run: &RunView, explanation: &Explanation, ones: &str) -> String {
     let Some((first, further)) = condition.split_first() else {
         return match when {
             Some(when) => format!("The {ones} were sent {}.", describe_time(run, when)),
+            None if explanation.are_few => {
+                format!("The {ones} are too few to tell what sets them apart.")
+            }
             None => format!("Nothing that fwit records sets the {ones} apart."),
         };
     };

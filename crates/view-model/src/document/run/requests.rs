@@ -78,14 +78,18 @@ pub fn color_choices(run: &RunView) -> Vec<String> {
 }
 
 fn default_attributes(run: &RunView, varying: &[Attribute]) -> Vec<Attribute> {
+    let of_failed = run.file.explanations.failed.iter().flat_map(|it| it.condition.first());
     match explanation_of(run).filter(|it| !it.condition.is_empty()) {
         Some(explanation) => {
             explanation.condition.iter().map(|term| term.attribute.clone()).collect()
         }
         None => Vec::from_iter(
-            varying
-                .first()
-                .filter(|it| matches!(it, Attribute::Operation | Attribute::Node))
+            of_failed
+                .map(|term| &term.attribute)
+                .next()
+                .or(varying
+                    .first()
+                    .filter(|it| matches!(it, Attribute::Operation | Attribute::Node)))
                 .cloned(),
         ),
     }
