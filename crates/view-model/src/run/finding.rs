@@ -98,6 +98,8 @@ pub(crate) enum RunFinding<'a> {
 
     // What explains it.
     SlowRequests(&'a Explanation),
+    /// Both, below another headline, where the page has room for one finding.
+    ExplainedSlowGroup(&'a SlowGroup, &'a Explanation),
     FailedRequests(&'a Explanation),
     ClientGroups(GroupFigures),
     SlowClients(SlownessCause),

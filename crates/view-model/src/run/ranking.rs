@@ -182,10 +182,15 @@ fn rank_by_speed(run: &RunView, delay: ClientDelay) -> RankedRun<'_> {
         && shift.is_none()
         && !run.client_groups.has_groups()
     {
-        // The slow group has the median too.
-        let speed = (!matches!(speed, RunFinding::Speed(Speed::Medians(_), None))).then_some(speed);
-        let slow =
-            [RunFinding::SlowGroup(group, &explanation.op), RunFinding::SlowRequests(explanation)];
+        // The slow group has the median too, and a caveat has the load generator's delay.
+        let speed = (!matches!(speed, RunFinding::Speed(Speed::Medians(_), _))).then_some(speed);
+        let slow = match problems.is_empty() && speed.is_none() {
+            true => vec![
+                RunFinding::SlowGroup(group, &explanation.op),
+                RunFinding::SlowRequests(explanation),
+            ],
+            false => vec![RunFinding::ExplainedSlowGroup(group, explanation)],
+        };
         return problems.into_iter().chain(speed).chain(slow).collect();
     }
     let findings = problems.into_iter().chain([speed]).chain(cause);

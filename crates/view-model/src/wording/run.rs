@@ -137,6 +137,13 @@ pub(super) fn describe(run: &RunView, finding: &RunFinding) -> Option<String> {
         }
 
         RunFinding::SlowGroup(group, op) => describe_slow_group(run, group, op),
+        RunFinding::ExplainedSlowGroup(group, explanation) => {
+            format!(
+                "{} {}",
+                describe_slow_group(run, group, &explanation.op),
+                describe_slow(run, explanation)
+            )
+        }
         RunFinding::SlowRequests(explanation) => describe_slow(run, explanation),
         RunFinding::FailedRequests(explanation) => describe_failed(run, explanation),
         RunFinding::ClientGroups(groups) => groups.describe() + ".",
