@@ -202,6 +202,6 @@ fn capacity_search_runs_from_the_form() {
     let found = browser.eval(run, &[]).unwrap();
     assert_eq!(found["found"], "between");
     assert!(found["steps"].as_array().unwrap().len() > 10, "{found}");
-    click_button(&browser, "Details");
+    click_button(&browser, "Requests");
     browser.wait_for("document.querySelector('#slowest')", RUN_TIMEOUT).unwrap();
 }
