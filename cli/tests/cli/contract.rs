@@ -19,7 +19,18 @@ const IMPORT_FIXTURES: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/import/tests/fixtures");
 
 /// Objects whose members are named by the data, and not by the format.
-const MAPS: [&str; 7] = ["totals", ".ops", ".mix", ".statuses", ".headers", ".capture", ".data"];
+const MAPS: [&str; 10] = [
+    "totals",
+    ".ops",
+    ".mix",
+    ".statuses",
+    ".headers",
+    ".capture",
+    ".data",
+    "sample.labels",
+    "sample.constant_labels",
+    "sample.server_us",
+];
 
 /// The name of an output, and a shell command that prints one or more of it. Later commands read
 /// earlier files. Optional fields appear only in some results, so most outputs have several.
