@@ -217,7 +217,7 @@ pub(super) fn request_sections(shown: &ShownRun, filters: RunFilters) -> Vec<Sec
 
     let mut panel = match chosen.area {
         Some(_) => difference_blocks(run, &without_numbers(&requests), &is_in_area, is_approximate),
-        None => finding_blocks(shown.selected, filters.requests.is_some()),
+        None => finding_blocks(shown.selected, matches!(filters.tabs, BuiltTabs::Only(_))),
     };
     let opened = chosen.opened.and_then(|index| run.file.sample.requests.get(index));
     panel.extend(opened.into_iter().flat_map(|request| request_blocks(run, request)));
@@ -251,7 +251,7 @@ pub(super) fn request_sections(shown: &ShownRun, filters: RunFilters) -> Vec<Sec
     ]
 }
 
-fn finding_blocks(run: &RunView, is_in_page: bool) -> Vec<Block> {
+fn finding_blocks(run: &RunView, is_interactive: bool) -> Vec<Block> {
     let explanations = &run.file.explanations;
     let slow = explanations.slow.iter().map(|(group, it)| {
         format!("{} {}", describe_slow_group(run, group, &it.op), describe_slow(run, it))
@@ -261,7 +261,7 @@ fn finding_blocks(run: &RunView, is_in_page: bool) -> Vec<Block> {
     let mut blocks =
         Vec::from_iter(slow.chain(failed).map(|text| text_block(labels.apply_to(&text))));
     blocks
-        .extend(is_in_page.then(|| {
+        .extend(is_interactive.then(|| {
             hint_block("Drag a box to select requests. Click a dot to open its request.")
         }));
     blocks
