@@ -46,7 +46,13 @@ fn a_run_in_the_page_names_the_exposed_header_of_its_slow_requests_and_a_link_ke
     });
     let page = PageServer::serve().unwrap();
     let browser = start_browser(&page, "#/runs", 1280);
-    let plan = json!({ "url": url, "steps": [{ "get": "/items" }], "load": { "clients": 5, "duration": "7s" } });
+    let request = json!({ "method": "GET", "path": "/items" });
+    let operation = json!({ "name": "get", "kind": "read", "key": "any", "request": request });
+    let protocol = json!({ "version": 3, "title": "API", "operations": [operation] });
+    let plan = json!({
+        "cluster": { "protocol": "custom", "custom": protocol, "nodes": [url] },
+        "load": { "clients": 5, "warmup_s": 0, "duration_s": 7 },
+    });
     browser.eval("location.hash = `#/run/${(await fwit.start(args[0])).id}`;", &[plan]).unwrap();
     wait_for_text(&browser, "of the slow ones have “X-Cache: MISS”.");
 
