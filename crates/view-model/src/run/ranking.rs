@@ -73,6 +73,18 @@ pub(crate) fn leads_with_slow_requests(run: &RunView) -> bool {
         )
 }
 
+/// Whether the verdict or one of its causes is about the slow requests.
+pub(crate) fn names_slow_requests(run: &RunView) -> bool {
+    let is_named = || {
+        let RankedRun { verdict, causes, .. } = rank_run_findings(run, large_client_delay(run));
+        verdict
+            .iter()
+            .chain(&causes)
+            .any(|it| matches!(it, RunFinding::SlowGroup(..) | RunFinding::ExplainedSlowGroup(..)))
+    };
+    run.file.explanations.slow.is_some() && is_named()
+}
+
 /// Without the outages that the verdict on a fault already reports.
 pub(crate) fn problems_beside_verdict(run: &RunView) -> impl Iterator<Item = &RunProblem> {
     let has_faults = !faults::find(run).is_empty();

@@ -29,7 +29,7 @@ use crate::number_format::{format_bytes, format_elapsed, format_integer};
 use crate::page::request_filters::RequestFilters;
 use crate::page::view_state::ResultTab;
 use crate::run::endpoints::EndpointLabels;
-use crate::run::ranking::leads_with_slow_requests;
+use crate::run::ranking::{leads_with_slow_requests, names_slow_requests};
 use crate::run::time_origin::time_origin_s;
 use crate::wording::explanation::{
     attribute_name, describe_failed, describe_slow, describe_slow_group, format_share, group_name,
@@ -186,7 +186,7 @@ pub(super) fn show_dots_on_board(shown: &ShownRun, tabs: BuiltTabs, document: &m
 /// The groups of the headline's slow requests.
 pub(super) fn summary_table(shown: &ShownRun) -> Option<Block> {
     let explanation =
-        explanation_of(shown.selected).filter(|_| leads_with_slow_requests(shown.selected))?;
+        explanation_of(shown.selected).filter(|_| names_slow_requests(shown.selected))?;
     let is_filter = !shown.whole.file.sample.is_empty()
         && explanation_of(shown.whole).is_some_and(|it| it.condition == explanation.condition);
     Some(groups_table(&explanation.groups, explanation.is_approximate, is_filter))
@@ -231,7 +231,7 @@ pub(super) fn request_sections(shown: &ShownRun, filters: RunFilters) -> Vec<Sec
             .map(|(_, it)| to_slow_request(it)),
     );
     let slowest = if is_filtered { &sampled } else { &run.file.slowest };
-    let is_in_summary = leads_with_slow_requests(shown.selected);
+    let is_in_summary = names_slow_requests(shown.selected);
     vec![
         new_section(
             Main,
