@@ -209,12 +209,11 @@ fn rank_by_speed(run: &RunView, delay: ClientDelay) -> RankedRun<'_> {
     RankedRun { has_distant_leader, states_only_medians, ..findings.collect() }
 }
 
-/// `None` if it would only repeat that `errors` are at a node.
+/// `None` if `errors` are at a node, and it adds nothing to that.
 fn find_cause_of_errors<'a>(run: &'a RunView, errors: &RunFinding) -> Option<RunFinding<'a>> {
-    let explanation =
-        run.file.explanations.failed.as_ref().filter(|it| !it.condition.is_empty())?;
+    let explanation = run.file.explanations.failed.as_ref()?;
     let names_node = explanation.condition.iter().any(|term| term.attribute == Attribute::Node);
-    (matches!(errors, RunFinding::ErrorShare) || !names_node)
+    (matches!(errors, RunFinding::ErrorShare) || !names_node && !explanation.condition.is_empty())
         .then_some(RunFinding::FailedRequests(explanation))
 }
 
