@@ -141,9 +141,6 @@ fn RunFailedMessage(messages: Vec<String>) -> impl IntoView {
     }
 }
 
-/// Its values become separate curves, and never the x axis.
-const STICKINESS_SETTING: &str = "sticky";
-
 /// The curves of the runs that a sweep has finished.
 fn sweep_progress_blocks(actions: PageActions) -> Vec<Block> {
     let Some(sweep) = actions.sweep.get().filter(|sweep| sweep.finished_runs().len() > 1) else {
@@ -151,9 +148,10 @@ fn sweep_progress_blocks(actions: PageActions) -> Vec<Block> {
     };
     let runs = sweep.finished_runs();
     let varied = sweep.planned.first().map_or(&[][..], |run| &run.settings);
+    // Routings become separate curves, and never the x axis.
     let across = varied
         .iter()
-        .find(|setting| setting.name != STICKINESS_SETTING)
+        .find(|setting| setting.name != fwit_analysis::grouping::ROUTING_DIMENSION)
         .map(|setting| setting.name.clone())
         .unwrap_or_default();
     let by = varied

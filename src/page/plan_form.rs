@@ -8,6 +8,7 @@ mod fields;
 mod inputs;
 mod nodes;
 mod requests;
+mod routing;
 mod start;
 mod step_list;
 mod step_row;

@@ -42,9 +42,8 @@ pub use self::combine::{analyze_experiments_together, combine_experiments, exper
 pub use self::compare::{VariantComparisons, compare_variants_with_first};
 pub use self::metrics::{PRIMARY_METRIC_NAMES, displayed_effect, more_pairs_label};
 pub use self::model::{
-    Experiment, ExperimentVariant, MAX_VARIANTS, PERIOD_RANGE_S, STICKINESS_PATHS,
-    default_experiment_file, min_pairs_for_period_order, min_pairs_for_significance,
-    stickiness_experiment,
+    Experiment, ExperimentVariant, MAX_VARIANTS, PERIOD_RANGE_S, default_experiment_file,
+    min_pairs_for_period_order, min_pairs_for_significance, stickiness_experiment,
 };
 pub use self::period::{PeriodId, period_from_run};
 pub use self::read::{ExperimentReadError, read_and_analyze_experiment, read_experiment};

@@ -4,7 +4,8 @@
 //! generated. A user's name with the same words is therefore treated like a generated one.
 
 use fwit_plan::plan::Plan;
-use fwit_plan::plan::name::{NOT_STICKY, STICKY};
+use fwit_plan::plan::fields::{READ_FROM_FIELD, WRITE_TO_FIELD};
+use fwit_plan::plan::routing::{STICKY, is_routing_label};
 use fwit_plan::plan::settings::short_name_of_path;
 use fwit_run_file::text_format::format_count_with_noun;
 
@@ -13,19 +14,16 @@ pub(crate) fn looks_generated(name: &str) -> bool {
     [" client", "/s", "://"].iter().any(|part| name.contains(part))
 }
 
-/// Whether it says [`STICKY`] or [`NOT_STICKY`].
-pub(crate) fn states_stickiness(name: &str) -> bool {
-    name.contains(STICKY)
+pub(crate) fn states_routing(name: &str) -> bool {
+    name.contains(STICKY) || name.split(", ").any(is_routing_label)
 }
 
 /// Whether a plan's name states the value of its setting with this path. Only the clients and the
-/// stickiness are recognized.
+/// routing are recognized.
 pub(crate) fn states_setting(plan: &Plan, path: &str) -> bool {
     let phrase = match short_name_of_path(path) {
         "clients" => format_count_with_noun(plan.load.clients.into(), "client"),
-        "sticky" if plan.switches.disable_leader_stickiness => NOT_STICKY.into(),
-        "sticky" => STICKY.into(),
-        "read_from" => plan.routing_label().unwrap_or(STICKY).into(),
+        "sticky" | READ_FROM_FIELD | WRITE_TO_FIELD => plan.routing_label(),
         _ => return false,
     };
     // The number may have no thousands separators.

@@ -23,5 +23,8 @@ pub use self::names::{
 
 /// Maximum length of a run's name in a comparison.
 pub const MAX_NAME_CHARS: usize = 32;
+
+/// A further name of the dimension of the routing, whichever of its fields differ.
+pub const ROUTING_DIMENSION: &str = "routing";
 /// One chart has distinct colours and line styles for this many runs or groups.
 pub const MAX_COMPARED_RUNS: usize = 12;

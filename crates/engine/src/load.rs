@@ -8,6 +8,7 @@ pub mod client_demand;
 pub(crate) mod client_queue;
 pub mod controls;
 pub mod count_limit;
+pub(crate) mod node_loads;
 pub(crate) mod open_load;
 pub mod parking;
 mod pending_request;

@@ -39,6 +39,7 @@ use crate::identity::state::{Identities, Identity};
 use crate::load::arrivals::ArrivalCount;
 use crate::load::client_demand::ClientDemand;
 use crate::load::count_limit::LimitCounter;
+use crate::load::node_loads::NodeLoads;
 use crate::load::parking::ClientParking;
 use crate::load::permits::PermitPool;
 use crate::load::request_generator::RequestGenerator;
@@ -265,6 +266,7 @@ pub struct RoutingState {
     pub members: MembersByNode,
     pub status_responses: StatusResponses,
     pub(crate) node_health: NodeHealth,
+    pub(crate) node_loads: NodeLoads,
     pub(crate) homes: HomeNodes,
 }
 
@@ -281,7 +283,8 @@ impl RoutingState {
             node_reports: NodeReports::default(),
             members: MembersByNode::default(),
             status_responses: StatusResponses::default(),
-            node_health: NodeHealth::default(),
+            node_health: NodeHealth::new(plan),
+            node_loads: NodeLoads::new(plan),
             homes: HomeNodes::new(plan),
             topology: RefCell::new(topology),
         }

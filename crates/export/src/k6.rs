@@ -75,7 +75,7 @@ pub fn export_k6_script(plan: &Plan) -> Result<K6Script, K6ExportError> {
     let features = plan.cluster.protocol.features().into_iter().map(ProtocolFeature::label);
     let unsupported: Vec<&str> = features
         .chain(plan.keys.preload.then_some("preloaded keys"))
-        .chain(plan.switches.read_from.map(|_| "read routing (read_from)"))
+        .chain((!plan.routing.is_stickiness()).then_some("a routing (read_from or write_to)"))
         .chain(plan.load.limit.map(|limit| match limit.unit {
             CountUnit::Requests => "a number of requests",
             CountUnit::Passes => "a number of passes",
@@ -281,6 +281,7 @@ fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
         operation.deleted_by = None;
         operation.cleanup = None;
         operation.local = false;
+        operation.confirmed = false;
         let graphql_rules = operation.graphql_error_rules();
         operation.response_rules.extend(graphql_rules);
         if operation.request.has_untyped_json(&file.headers) {

@@ -1,22 +1,17 @@
 //! Decides which settings can have an effect on the form's requests. The others are hidden.
 
-use fwit_plan::plan::{KEY_PER_CLIENT_FIELD, PlanDraft, READ_FROM_FIELD};
+use fwit_plan::plan::{KEY_PER_CLIENT_FIELD, PlanDraft};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
-use fwit_view_model::page::plan_form::{DISABLE_STICKINESS_FIELD, has_leader};
 
 use crate::request_list::parse_draft_protocol;
 
 pub fn is_field_applicable(draft: &PlanDraft, path: &str) -> bool {
-    if path == READ_FROM_FIELD {
-        return has_leader(draft) && !draft.is_switch_on(DISABLE_STICKINESS_FIELD);
-    }
     if draft.protocol != CUSTOM_PROTOCOL {
         return true;
     }
     let uses_keys = draft.custom.contains("${key");
     match path {
         KEY_PER_CLIENT_FIELD => false,
-        "send_to_leader" => has_leader(draft),
         "load.failover" => draft.nodes.len() > 1,
         "subscribers" => parse_draft_protocol(draft).is_some_and(|file| file.events.is_some()),
         "keys.value_bytes" => draft.custom.contains("${value"),

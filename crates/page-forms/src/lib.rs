@@ -18,6 +18,7 @@ pub mod reachability;
 pub mod request_list;
 pub mod request_rows;
 pub mod request_text;
+pub mod routings;
 pub mod row_id;
 pub mod sentence;
 pub mod target;

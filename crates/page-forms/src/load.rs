@@ -2,25 +2,27 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_analysis::run::view::{OperationKind, RunView};
+use fwit_analysis::grouping::ROUTING_DIMENSION;
+use fwit_analysis::run::view::RunView;
 use fwit_analysis::sweep::{MAX_SWEEP_RUNS, SweepRun, plan_round, repeat_round, total_duration};
 use fwit_engine::load::capacity::{
     CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEARCH_DURATION,
 };
+use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::plan::settings::{Setting, change_plan};
 use fwit_plan::plan::{
-    DataFileEntry, LoadModel, Plan, PlanDraft, PlanField, ReadRouting, validate_plan,
+    DataFileEntry, LoadModel, Plan, PlanDraft, PlanField, Routing, validate_plan,
 };
 use fwit_quantities::units::{format_planned_duration, format_three_significant_digits};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::membership::SweepMembership;
-use fwit_view_model::page::plan_form::{DISABLE_STICKINESS_FIELD, has_leader};
 use fwit_view_model::run::browser::plans_of;
 use fwit_view_model::run::read_routing::checking_stale_reads;
 use fwit_view_model::run::routing::differ_in_routing;
 use serde::{Deserialize, Serialize};
 
 use crate::extra_addresses::extend_generated_addresses;
+use crate::routings::ComparedRoutings;
 use crate::sentence::{describe_size, describe_traffic};
 
 pub const DURATION_FIELD: &str = "load.duration_s";
@@ -40,10 +42,8 @@ pub struct LoadDraft {
     /// connections for all. The list lapses when a preset or a file replaces that value.
     levels: String,
     pub repeats: String,
-    pub compares_stickiness: bool,
-    /// Each adds a variant whose reads go there.
     #[serde(default)]
-    pub read_routings: Vec<ReadRouting>,
+    pub routings: ComparedRoutings,
     pub limit: String,
     pub max_rate: String,
 }
@@ -54,8 +54,7 @@ impl Default for LoadDraft {
             kind: LoadKind::Steady,
             levels: String::new(),
             repeats: "3".into(),
-            compares_stickiness: false,
-            read_routings: Vec::new(),
+            routings: ComparedRoutings::default(),
             limit: DEFAULT_CAPACITY_LIMIT.into(),
             max_rate: String::new(),
         }
@@ -73,7 +72,9 @@ impl LoadDraft {
     /// The plan and the load with which the form repeats these runs. `None` unless they are a sweep.
     pub fn for_sweep(runs: &[&RunFile]) -> Option<(Plan, LoadDraft)> {
         let sweep = runs.first()?.sweep.as_ref()?;
-        let load = PlannedLoad::repeating(runs)?;
+        let mut by_variant = runs.to_vec();
+        by_variant.sort_by_key(|run| run.sweep.as_ref().map(|sweep| sweep.combination));
+        let load = PlannedLoad::repeating(&by_variant)?;
         let mut plans = load.plans();
         let level_of = |plan: &Plan| level_text(&PlanDraft::from_plan(plan));
         let size_of = |plan: &Plan| level_of(plan).parse::<f64>().unwrap_or_default();
@@ -82,27 +83,23 @@ impl LoadDraft {
         levels.dedup();
         let repeats = sweep.runs.checked_div(sweep.combinations)?;
         let is_steady = levels.len() == 1 && repeats == 1;
-        let stickiness = |run: &&RunFile| run.plan.disable_leader_stickiness;
-        let routings = Vec::from_iter(plans.iter().map(|plan| plan.switches.read_from));
-        // The form's plan is the highest one without an added routing.
-        let own = routings.iter().rposition(Option::is_none).unwrap_or(plans.len() - 1);
-        let mut read_routings = Vec::from(ReadRouting::ALL);
-        read_routings.retain(|it| routings.contains(&Some(*it)) && routings[own] != Some(*it));
+        // The form's plan is the highest one whose reads no routing has replaced.
+        let own =
+            plans.iter().rposition(|plan| !plan.routing.names_reads()).unwrap_or(plans.len() - 1);
         let draft = LoadDraft {
-            read_routings,
+            routings: ComparedRoutings::new(by_variant.iter().map(|run| run.plan.routing())),
             kind: if is_steady { LoadKind::Steady } else { LoadKind::Sweep },
             levels: levels.join(", "),
             repeats: if is_steady { LoadDraft::default().repeats } else { repeats.to_string() },
-            compares_stickiness: BTreeSet::from_iter(runs.iter().map(stickiness)).len() > 1,
             ..LoadDraft::default()
         };
         Some((Plan { name: common_name(&plans), ..plans[own].clone() }, draft))
     }
 
-    /// The plan and the load of a sweep that tries the routings at a quarter of the runs' load, at
+    /// The plan and the load of a sweep that tries their routings at a quarter of the runs' load, at
     /// that load, and at four times as much. `None` unless they compare routings at one constant load.
     pub fn for_other_loads(runs: &[&RunView]) -> Option<(Plan, LoadDraft)> {
-        // With their warm-ups, 18 runs take under three minutes, which leaves two for their checks.
+        // With their warm-ups, 18 runs of three routings take under three minutes, which leaves two for their checks.
         const REPEATS: &str = "2";
         const TIMES: [(&str, &str); 2] = [("duration", "7s"), ("warmup", "2s")];
         let plans = plans_of(runs).filter(|_| differ_in_routing(runs))?;
@@ -111,26 +108,22 @@ impl LoadDraft {
             return None;
         }
 
-        let plan = plans.iter().find(|plan| plan.switches.read_from.is_none())?;
+        let plan = plans.iter().rfind(|plan| !plan.routing.names_reads()).or(plans.first())?;
         let mut levels = vec![(level / 4.0).ceil().min(level), level, 4.0 * level];
         levels.dedup();
         let name =
             if matches!(plan.load.model, LoadModel::Open { .. }) { "rate" } else { "clients" };
         let highest = (4.0 * level).to_string();
-        let settings = [(name, &*highest), ("sticky", "true")].into_iter().chain(TIMES);
+        let settings = [(name, &*highest)].into_iter().chain(TIMES);
         let settings = Vec::from_iter(settings.map(|(name, value)| Setting::new(name, value)));
         let mut plan = change_plan(plan, &settings).ok()?;
         extend_generated_addresses(&mut plan);
 
-        let added = plans.iter().filter_map(|plan| plan.switches.read_from);
-        let routing = added.into_iter().next_back().unwrap_or(ReadRouting::Followers);
-        let has_reads = runs.iter().all(|run| run.summary_of_kind(OperationKind::Read).is_some());
         let draft = LoadDraft {
             kind: LoadKind::Sweep,
             levels: Vec::from_iter(levels.iter().map(f64::to_string)).join(", "),
             repeats: REPEATS.into(),
-            compares_stickiness: true,
-            read_routings: Vec::from_iter(has_reads.then_some(routing)),
+            routings: ComparedRoutings::new(plans.iter().map(|plan| plan.routing.clone())),
             ..LoadDraft::default()
         };
         Some((checking_stale_reads(plan), draft))
@@ -165,9 +158,12 @@ impl LoadDraft {
         draft.set_field_text(level_field(draft), level);
     }
 
-    /// Whether the load runs with and without stickiness.
-    pub fn runs_both(&self, draft: &PlanDraft) -> bool {
-        self.compares_stickiness && self.kind != LoadKind::Capacity && has_leader(draft)
+    /// Those that run: at least one, and only one in a capacity search.
+    pub fn list_routings(&self, draft: &PlanDraft) -> Vec<Routing> {
+        match self.kind {
+            LoadKind::Capacity => ComparedRoutings::default().list(draft),
+            _ => self.routings.list(draft),
+        }
     }
 
     /// `plan` is that of `draft`.
@@ -177,7 +173,7 @@ impl LoadDraft {
         plan: Plan,
         order_seed: u64,
     ) -> Result<PlannedLoad, String> {
-        let is_compared = self.runs_both(draft) || !self.added_routings(draft, &plan).is_empty();
+        let is_compared = self.list_routings(draft).len() > 1;
         match self.kind {
             LoadKind::Capacity => plan_capacity_search(plan, &self.limit, &self.max_rate),
             LoadKind::Steady if !is_compared => Ok(PlannedLoad::Run(plan)),
@@ -195,20 +191,6 @@ impl LoadDraft {
         }
     }
 
-    /// Whether the first screen offers further routings of reads.
-    pub fn offers_routings(&self, draft: &PlanDraft) -> bool {
-        has_leader(draft)
-            && (self.kind == LoadKind::Sweep
-                || self.kind == LoadKind::Steady && !self.read_routings.is_empty())
-    }
-
-    /// Without the plan's own routing.
-    fn added_routings(&self, draft: &PlanDraft, plan: &Plan) -> Vec<ReadRouting> {
-        let mut routings = self.read_routings.clone();
-        routings.retain(|it| self.offers_routings(draft) && plan.switches.read_from != Some(*it));
-        routings
-    }
-
     /// One run of each variant at each of the `levels`.
     fn plan_variants(
         &self,
@@ -216,10 +198,22 @@ impl LoadDraft {
         plan: &Plan,
         levels: &[Setting],
     ) -> Result<Vec<SweepRun>, String> {
-        let stickiness = self.runs_both(draft).then(|| Setting::new("sticky", "false,true"));
-        let mut round = plan_round(plan, None, &[levels, stickiness.as_slice()].concat())?;
-        for routing in self.added_routings(draft, plan) {
-            round.extend(plan_round(&plan.clone().with_read_routing(routing), None, levels)?);
+        let routings = self.list_routings(draft);
+        let mut round = plan_round(plan, None, levels)?;
+        if routings.len() > 1 {
+            let variant = |run: &SweepRun, routing: &Routing| {
+                let plan = run.plan.clone().with_routing(routing.clone());
+                // Only the draft's own routing has been checked against its nodes.
+                validate_plan(&to_plan_file(&plan)).map_err(|problems| problems[0].to_string())?;
+                let setting = Setting::new(ROUTING_DIMENSION, &plan.routing_label());
+                Ok(SweepRun {
+                    plan,
+                    settings: [&run.settings[..], &[setting]].concat(),
+                    combination: 0,
+                })
+            };
+            let variants = round.iter().flat_map(|run| routings.iter().map(|it| variant(run, it)));
+            round = variants.collect::<Result<_, String>>()?;
         }
         round.iter_mut().enumerate().for_each(|(index, run)| run.combination = index);
         Ok(round)
@@ -228,7 +222,7 @@ impl LoadDraft {
     /// Whether a field is on the first screen, and not under More settings.
     pub fn shows_first(&self, draft: &PlanDraft, field: &PlanField) -> bool {
         let is_size = [level_field(draft), DURATION_FIELD].contains(&&*field.path);
-        field.path == DISABLE_STICKINESS_FIELD || (is_size && self.kind != LoadKind::Capacity)
+        is_size && self.kind != LoadKind::Capacity
     }
 }
 
@@ -457,10 +451,10 @@ mod tests {
             let mut run = fwit_analysis::run::sample::sample_run_view(&plan.name, 1.0);
             run.file.plan = fwit_plan::plan::serialization::to_result_plan_file(plan);
             run.file.nodes = vec![NodeRecord { leads: Some(true), ..NodeRecord::default() }];
-            run.by_kind = vec![(OperationKind::Read, run.total.cluster)];
             run
         };
-        let runs = [&not_sticky, &sticky].map(run_of);
+        let followers = Routing::from_reads(fwit_plan::plan::Target::Followers);
+        let runs = [&not_sticky, &sticky, &sticky.clone().with_routing(followers)].map(run_of);
         assert!(LoadDraft::for_other_loads(&[&runs[1], &runs[1]]).is_none());
         let (plan, load) = LoadDraft::for_other_loads(&runs.each_ref()).unwrap();
         let planned = load.plan_load(&PlanDraft::from_plan(&plan), plan, 1).unwrap();
@@ -472,11 +466,12 @@ mod tests {
         let PlannedLoad::Sweep(planned) = planned else { panic!() };
         let variant = |SweepRun { plan, .. }: &SweepRun| {
             assert!(plan.switches.verify);
-            (plan.load.clients, plan.switches.disable_leader_stickiness, plan.routing_label())
+            (plan.load.clients, plan.routing_label())
         };
-        let routings = [(true, None), (false, None), (false, Some("reads from followers"))];
-        let expected =
-            [3, 12, 48].into_iter().flat_map(|level| routings.map(|(a, b)| (level, a, b)));
+        let routings = ["not sticky", "sticky", "reads from followers"];
+        let expected = [3, 12, 48]
+            .into_iter()
+            .flat_map(|level| routings.map(|label| (level, label.to_owned())));
         assert_eq!(BTreeSet::from_iter(planned.iter().map(variant)), expected.collect());
 
         let finished = Vec::from_iter(planned.iter().enumerate().map(|(index, run)| RunFile {
@@ -484,6 +479,6 @@ mod tests {
             ..run_of(&run.plan).file
         }));
         let (plan, edited) = LoadDraft::for_sweep(&Vec::from_iter(&finished)).unwrap();
-        assert_eq!((plan.load.clients, plan.switches.read_from, edited), (48, None, load));
+        assert_eq!((plan.load.clients, plan.routing, edited), (48, sticky.routing, load));
     }
 }

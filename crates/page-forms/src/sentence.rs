@@ -175,7 +175,7 @@ mod tests {
             let mut draft = target_with(text).draft;
             settings.iter().for_each(|(path, value)| draft.set_field_text(path, *value));
             let mut load = LoadDraft::default();
-            load.compares_stickiness = true;
+            load.routings = crate::routings::ComparedRoutings::for_stickiness(true);
             load.select_kind(kind, &draft);
             load.plan_load(&draft, draft.to_plan().unwrap(), 0).unwrap().describe()
         };

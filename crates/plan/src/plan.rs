@@ -18,7 +18,7 @@ pub mod name;
 mod nodes;
 mod presets;
 mod problem;
-mod read_routing;
+pub mod routing;
 pub mod serialization;
 pub mod settings;
 mod short_form;
@@ -60,7 +60,7 @@ pub use self::presets::{
     preset_plan,
 };
 pub use self::problem::ValidationProblem;
-pub use self::read_routing::{READ_FROM_FIELD, ReadRouting};
+pub use self::routing::{ROUTING_FIELDS, Routing, Target};
 pub use self::sim::{
     DistributionShape, FollowerReadMode, FollowerWriteMode, SIM_PRESETS, ServiceTime,
     ServiceTimeDrift, SimCluster, SimEventDelivery, SimNode, SimNodeLink, SimOutage, SimPreset,
@@ -90,6 +90,7 @@ pub struct Plan {
     pub mix: Vec<(String, u32)>,
     /// Keys and values.
     pub keys: KeyValueConfig,
+    pub routing: Routing,
     pub switches: PlanSwitches,
     /// Number of listeners to the events topic.
     pub subscribers: u32,
@@ -102,13 +103,6 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Whether `send_to_leader` must be on for its stickiness to work on any cluster. Nodes that
-    /// forward requests never make a client move, so it must start at the leader.
-    pub fn needs_sending_to_leader(&self) -> bool {
-        !self.switches.disable_leader_stickiness
-            && self.cluster.protocol.supports_leader_discovery()
-    }
-
     /// Whether requests follow the load and its verification.
     pub fn has_cleanup_or_teardown(&self) -> bool {
         self.has_cleanup() || self.cluster.protocol.source_file().has_teardown()

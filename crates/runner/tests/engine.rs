@@ -35,7 +35,7 @@ use fwit_analysis::run;
 use fwit_analysis::run::view::{Measure, Percentile, RunEndReason, RunView};
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::{RunStartError, StopHandle};
-use fwit_plan::plan::{ArrivalDistribution, BaseUrl, LoadModel, Plan, PlanSwitches, preset_plan};
+use fwit_plan::plan::{ArrivalDistribution, BaseUrl, LoadModel, Plan, Routing, preset_plan};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::RunFileError;
@@ -166,10 +166,7 @@ fn a_leader_found_by_a_redirect_keeps_its_base_path() {
 fn finds_latency_groups_and_names_them_by_role() {
     // A write at a follower is redirected, which costs a millisecond; reads cost the same
     // everywhere.
-    let plan = || Plan {
-        switches: PlanSwitches { disable_leader_stickiness: true, ..quick_plan().switches },
-        ..quick_plan()
-    };
+    let plan = || Plan { routing: Routing::HOME, ..quick_plan() };
     let (file, view) = run_on_fake_cluster(plan(), &FakeCluster::new(3.0), None);
     let at_leader = file.clients.iter().filter(|e| e.home == "n1").count();
     let latency_groups = &view.latency_groups;
@@ -191,10 +188,7 @@ fn finds_latency_groups_and_names_them_by_role() {
     let set = latency_groups.requests.iter().find(|r| r.op == "set").unwrap();
     assert!(set.labels[0].explains_latency_groups() && set.labels[0].eta_squared > 0.99, "{set:?}");
     let sticky = run_on_fake_cluster(
-        Plan {
-            switches: PlanSwitches { disable_leader_stickiness: false, ..plan().switches },
-            ..plan()
-        },
+        Plan { routing: Routing::STICKY_NODE, ..plan() },
         &FakeCluster::new(3.0),
         None,
     )

@@ -2,16 +2,12 @@
 
 use fwit_page_forms::applicable_fields::is_field_applicable;
 use fwit_page_forms::load::{DURATION_FIELD, LoadDraft, LoadKind, level_field};
-use fwit_plan::plan::fields::NO_CHOICE;
-use fwit_plan::plan::{
-    PlanDraft, PlanField, PlanFieldKind, READ_FROM_FIELD, ReadRouting, fields_in_section,
-};
-use fwit_view_model::page::plan_form::{
-    DISABLE_STICKINESS_FIELD, control_id, has_leader, input_mode,
-};
+use fwit_plan::plan::{PlanDraft, PlanField, PlanFieldKind, fields_in_section};
+use fwit_view_model::page::plan_form::{control_id, input_mode};
 use leptos::prelude::*;
 
 use super::EngineSwitch;
+use super::routing::RoutingControl;
 use crate::browser::click_guard::after_click;
 use crate::page::components::RadioSwitch;
 use crate::page::state::{FormValidation, PlanFormState};
@@ -22,7 +18,7 @@ const KINDS: [(LoadKind, &str); 3] = [
     (LoadKind::Capacity, "Find capacity"),
 ];
 
-/// The load on the first screen: its kind, its size, and whether clients stick to the leader.
+/// The load on the first screen: its kind, its size, and its routings.
 #[component]
 pub fn LoadFields(form: PlanFormState) -> impl IntoView {
     let kind = Memo::new(move |_| form.load.read().kind);
@@ -75,68 +71,8 @@ pub fn LoadFields(form: PlanFormState) -> impl IntoView {
                 />
             </Show>
             {move || (kind.get() == LoadKind::Sweep).then(|| own_field("repeats", "Repeats", "", |load| &mut load.repeats))}
-            <StickinessSwitch form kind />
-            <Show when=move || form.load.read().offers_routings(&form.draft.read())><AddedRoutings form /></Show>
+            <RoutingControl form kind />
             <EngineSwitch form />
-        </div>
-    }
-}
-
-#[component]
-fn StickinessSwitch(form: PlanFormState, kind: Memo<LoadKind>) -> impl IntoView {
-    const LABELS: [&str; 3] = ["Yes", "No", "Compare both"];
-    const NO: usize = 1;
-    const BOTH: usize = 2;
-    let chosen = Signal::derive(move || {
-        let draft = form.draft.read();
-        Some(if form.load.read().runs_both(&draft) {
-            BOTH
-        } else {
-            draft.is_switch_on(DISABLE_STICKINESS_FIELD).into()
-        })
-    });
-    let choose = move |index| {
-        form.load.write().compares_stickiness = index == BOTH;
-        form.edit_draft(|draft| {
-            draft.set_field_text(DISABLE_STICKINESS_FIELD, (index == NO).to_string());
-            draft.send_sticky_clients_to_leader();
-            if index == NO {
-                draft.set_field_text(READ_FROM_FIELD, NO_CHOICE);
-            }
-        });
-    };
-    let count =
-        Memo::new(move |_| if kind.get() == LoadKind::Capacity { BOTH } else { LABELS.len() });
-    let labels = move || LABELS[..count.get()].iter().map(|label| (*label).into()).collect();
-    view! {
-        <div class="field" hidden=move || !form.draft.with(has_leader)>
-            <span aria-hidden="true">"Stick to the leader"</span>
-            {move || view! { <RadioSwitch name="sticky" legend="Stick to the leader" labels=labels() chosen on_choice=choose /> }}
-        </div>
-    }
-}
-
-/// Each routing that is ticked becomes a further variant.
-#[component]
-fn AddedRoutings(form: PlanFormState) -> impl IntoView {
-    const CHOICES: [(ReadRouting, &str); 3] = [
-        (ReadRouting::Followers, "Followers"),
-        (ReadRouting::Home, "Home nodes"),
-        (ReadRouting::Nearest, "Nearest nodes"),
-    ];
-    let choice = move |(routing, label): (ReadRouting, &'static str)| {
-        let set = move |is_added: bool| {
-            let routings = &mut form.load.write().read_routings;
-            routings.retain(|known| *known != routing);
-            routings.extend(is_added.then_some(routing));
-        };
-        let is_added = move || form.load.read().read_routings.contains(&routing);
-        view! { <label><input type="checkbox" prop:checked=is_added on:change:target=move |event| set(event.target().checked()) />{label}</label> }
-    };
-    view! {
-        <div class="field">
-            <span id="added-routings">"Also read from"</span>
-            <div class="added-routings" role="group" aria-labelledby="added-routings">{CHOICES.map(choice)}</div>
         </div>
     }
 }

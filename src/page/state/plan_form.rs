@@ -13,6 +13,7 @@ use fwit_page_forms::form_test::FormTest;
 use fwit_page_forms::load::LoadDraft;
 use fwit_page_forms::node_list::{NodeProbeResults, format_node_list};
 use fwit_page_forms::request_list::RequestList;
+use fwit_page_forms::routings::ComparedRoutings;
 use fwit_page_forms::target::{
     AppliedText, DEFAULT_PROTOCOL, EnteredSecrets, ProtocolChoice, Target, has_requests,
     is_document, is_local_cluster,
@@ -241,7 +242,7 @@ impl PlanFormState {
             }
             self.replace_draft(default_draft());
             self.show_nodes_in_box();
-            self.load.write().compares_stickiness = true;
+            self.load.write().routings = ComparedRoutings::for_stickiness(true);
             self.slow_demo_node
                 .set(self.draft.read_untracked().nodes.first().map(|it| it.url.clone()));
         }
@@ -301,7 +302,8 @@ impl PlanFormState {
         }
         let is_demo =
             prefill.demo_rtt_ms.is_some() || prefill.has_demo_mix || is_local_cluster(&draft);
-        self.load.write().compares_stickiness = is_demo && prefill.plan.is_none();
+        self.load.write().routings =
+            ComparedRoutings::for_stickiness(is_demo && prefill.plan.is_none());
         let slow_node = draft.nodes.first().filter(|_| prefill.demo_rtt_ms > Some(0));
         self.slow_demo_node.set(slow_node.map(|node| node.url.clone()));
         let protocol =
@@ -458,7 +460,7 @@ impl PlanFormState {
         self.show_nodes_in_box();
         self.test.set(None);
         self.address_cache.write().clear();
-        self.load.write().compares_stickiness = false;
+        self.load.write().routings = ComparedRoutings::default();
 
         let mut target = self.current_target();
         target.begin_new_test();
@@ -553,7 +555,7 @@ impl PlanFormState {
         // Results obtained with another protocol are not valid for this one.
         self.address_cache.write().clear();
         // It is preselected only for the demo's question.
-        self.load.write().compares_stickiness = false;
+        self.load.write().routings = ComparedRoutings::default();
         let mut target = self.current_target();
         let text = match self.target.text.get_untracked() {
             text if has_requests(&text) && name != CUSTOM_PROTOCOL => {
@@ -789,12 +791,7 @@ impl From<PlanFormState> for FormValidation {
 
 fn draft_of_last_start() -> Option<PlanDraft> {
     let plan = serialization::parse_plan(&prefs::get_preference(PLAN_KEY)?).ok()?;
-    let mut draft = PlanDraft::from_plan(&plan);
-    // The plan may be from a file, whose meaning must stay.
-    if !plan.needs_sending_to_leader() {
-        draft.send_sticky_clients_to_leader();
-    }
-    Some(draft)
+    Some(PlanDraft::from_plan(&plan))
 }
 
 fn to_stored_json<T: serde::Serialize>(value: &T) -> String {
@@ -827,7 +824,7 @@ fn box_with_nodes(draft: &PlanDraft) -> StoredBox {
 fn restore_load(draft: &PlanDraft) -> LoadDraft {
     parse_stored(prefs::get_session_value(LOAD_KEY)).unwrap_or_else(|| {
         let mut load = LoadDraft::default();
-        load.compares_stickiness = is_local_cluster(draft);
+        load.routings = ComparedRoutings::for_stickiness(is_local_cluster(draft));
         load
     })
 }
@@ -939,7 +936,7 @@ fn default_draft() -> PlanDraft {
         plan.load.duration = fwit_quantities::units::Micros::from_secs(18.0);
     }
     let mut draft = PlanDraft::from_plan(&plan);
-    draft.send_sticky_clients_to_leader();
+    draft.routing = fwit_plan::plan::Routing::LEADER;
     // Visitors of a hosted page have no local cluster.
     let is_hosted = !location::has_loopback_host() || document::published_index_url().is_some();
     edit_draft_updating_name(&mut draft, |draft| {

@@ -13,7 +13,7 @@ pub fn all_features_plan() -> Plan {
     let mut plan = preset_plan("three regions").unwrap();
     plan.load.warmup = Micros::from_secs(2.0);
     plan.load.duration = Micros::from_secs(40.0);
-    plan.switches.disable_leader_stickiness = true;
+    plan.routing = fwit_plan::plan::Routing::HOME;
     plan.switches.verify = true;
     if let Some(sim) = &mut plan.cluster.sim {
         sim.outages = vec![SimOutage { node: "leader-far".into(), at_s: 15.0, back_s: Some(25.0) }];

@@ -36,7 +36,7 @@ fn sample_plan(seconds: f64) -> Plan {
     let mut plan = preset_plan("three regions").unwrap();
     plan.load.warmup = Micros::from_secs(2.0);
     plan.load.duration = Micros::from_secs(seconds);
-    plan.switches.disable_leader_stickiness = true;
+    plan.routing = fwit_plan::plan::Routing::HOME;
     plan.switches.verify = true;
     if let Some(sim) = &mut plan.cluster.sim {
         sim.outages = vec![SimOutage { node: "leader-far".into(), at_s: 5.0, back_s: Some(8.0) }];

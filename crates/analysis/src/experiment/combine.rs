@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
-use fwit_plan::plan::{Plan, READ_FROM_FIELD, ValidationProblem};
+use fwit_plan::plan::{Plan, ValidationProblem};
 use fwit_run_file::RunFileError;
 use serde_json::Value;
 
@@ -111,11 +111,8 @@ pub fn experiment_from_plans(plans: &[(String, Plan)]) -> Option<ExperimentFile>
         |path: &String| settings.iter().any(|other| other.get(path) != settings[0].get(path));
     let variants = plans.iter().zip(&settings).map(|((name, _), own)| {
         let changes = own.iter().filter(|(path, _)| differs(path));
-        let mut changes =
+        let changes =
             BTreeMap::from_iter(changes.map(|(path, value)| (path.clone(), value.clone())));
-        if settings[0].contains_key(READ_FROM_FIELD) && !own.contains_key(READ_FROM_FIELD) {
-            changes.insert(READ_FROM_FIELD.into(), Value::Null);
-        }
         VariantSpec { name: name.clone(), changes }
     });
     let mut base = Plan { chaos: Vec::new(), thresholds: Vec::new(), ..plans.first()?.1.clone() };
@@ -127,8 +124,9 @@ pub fn experiment_from_plans(plans: &[(String, Plan)]) -> Option<ExperimentFile>
 
 /// The fields of the plan, and those of its sections `load` and `cluster`.
 fn settings_by_path(plan: &Plan) -> BTreeMap<String, Value> {
-    let mut settings = BTreeMap::new();
-    let Ok(Value::Object(fields)) = serde_json::to_value(to_plan_file(plan)) else {
+    let file = to_plan_file(plan);
+    let mut settings = BTreeMap::from(file.routing_fields().map(|(path, it)| (path.into(), it)));
+    let Ok(Value::Object(fields)) = serde_json::to_value(file) else {
         return settings;
     };
     for (name, value) in fields {
@@ -219,6 +217,6 @@ mod tests {
         let file = experiment_from_plans(&[("a".into(), first), ("b".into(), second)]).unwrap();
         assert_eq!(file.variants[1].changes.len(), 2, "{:?}", file.variants);
         let plan = &Experiment::from_file(&file).unwrap().variants[1].plan;
-        assert!(plan.switches.disable_leader_stickiness && plan.load.clients == 7);
+        assert!(plan.routing.stays_home() && plan.load.clients == 7);
     }
 }

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use fwit_plan::data::{RunInputs, SuppliedInputs};
 use fwit_plan::json;
-use fwit_plan::plan::name::{GeneratedNameParts, NOT_STICKY, STICKY};
+use fwit_plan::plan::name::GeneratedNameParts;
+use fwit_plan::plan::routing::{NOT_STICKY, STICKY};
 use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
 use fwit_plan::plan::settings::set_value_at_path;
-use fwit_plan::plan::{Plan, READ_FROM_FIELD};
+use fwit_plan::plan::{Plan, ROUTING_FIELDS, Routing};
 use fwit_quantities::units::Micros;
 use fwit_stats::design::draw_variant_order_for_pair;
 use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
@@ -19,9 +20,6 @@ use super::format::{ExperimentDesign, ExperimentFile, FORMAT_NAME, MetricMargins
 
 /// The time that a period takes beyond its length, for connections and last events, µs.
 const PERIOD_OVERHEAD_US: u64 = 1_000_000;
-
-/// The fields in which the variants of “Sticky or not?” differ.
-pub const STICKINESS_PATHS: [&str; 2] = ["disable_leader_stickiness", "send_to_leader"];
 
 /// The names that experiment files got from the page's templates.
 const QUESTIONS: [&str; 5] = [
@@ -103,18 +101,17 @@ impl Experiment {
         Some(plan)
     }
 
-    /// Whether the variants differ only in whether clients stick to the leader.
+    /// Whether the variants differ only in whether clients stick to the leader. Their changes say so,
+    /// because without a leader their plans are equal.
     pub fn compares_only_stickiness(&self) -> bool {
-        let neutral = |variant: &ExperimentVariant| {
-            let mut plan = variant.plan.clone();
-            plan.switches.disable_leader_stickiness = false;
-            plan.switches.send_to_leader = false;
-            plan
-        };
-        let sticky = |variant: &ExperimentVariant| !variant.plan.switches.disable_leader_stickiness;
-        let Some((first, others)) = self.variants.split_first() else { return false };
-        let same = neutral(first);
-        others.iter().all(|variant| sticky(variant) != sticky(first) && neutral(variant) == same)
+        let changed = Vec::from_iter(self.file.variants.iter().flat_map(|it| it.changes.keys()));
+        let plans = self.plans();
+        let differ = plans.windows(2).any(|pair| pair[0].routing != pair[1].routing);
+        !changed.is_empty()
+            && changed.iter().all(|path| ROUTING_FIELDS.contains(&path.as_str()))
+            && plans.iter().all(|plan| plan.routing.is_stickiness())
+            && (differ
+                || plans.iter().all(|plan| !plan.cluster.protocol.supports_leader_discovery()))
     }
 
     /// Gives the experiment a descriptive name, if it has none or only a question.
@@ -130,8 +127,9 @@ impl Experiment {
             .map(|variant| GeneratedNameParts::from_plan(&variant.plan))
             .collect();
         let Some(first) = parts.first() else { return self };
-        let same_sticky = parts.iter().all(|p| p.sticky == first.sticky);
-        let subject = first.format_name(same_sticky);
+        let routing =
+            first.routing.clone().filter(|_| parts.iter().all(|it| it.routing == first.routing));
+        let subject = GeneratedNameParts { routing, ..first.clone() }.name();
         self.file.name = match question {
             Some(question) if question.ends_with('?') => format!("{question} {subject}"),
             Some(question) => format!("{question}: {subject}"),
@@ -253,18 +251,19 @@ impl ExperimentFile {
 /// and with clients that stay on their chosen node. Many systems never redirect, so sticky clients
 /// use the leader that the nodes report.
 pub fn stickiness_experiment(plan: &Plan) -> ExperimentFile {
-    let [disable_stickiness, send_to_leader] = STICKINESS_PATHS;
-    let mut not_sticky = BTreeMap::from([(disable_stickiness.to_owned(), Value::Bool(true))]);
-    let mut sticky = BTreeMap::from([(disable_stickiness.to_owned(), Value::Bool(false))]);
-    if plan.cluster.protocol.supports_leader_discovery() {
-        sticky.insert(send_to_leader.to_owned(), Value::Bool(true));
-    }
-    let routing = plan.routing_label();
-    not_sticky.extend(routing.map(|_| (READ_FROM_FIELD.to_owned(), Value::Null)));
-    let variants = vec![
-        VariantSpec { name: NOT_STICKY.into(), changes: not_sticky },
-        VariantSpec { name: routing.unwrap_or(STICKY).into(), changes: sticky },
-    ];
+    let variant = |name: String, routing: &Routing| {
+        let mut file = to_plan_file(plan);
+        let before = file.routing_fields();
+        file.set_routing(routing);
+        // The first field spells the stickiness, and is always given.
+        let fields = file.routing_fields().into_iter().filter(|it| !before[1..].contains(it));
+        VariantSpec { name, changes: fields.map(|(path, value)| (path.into(), value)).collect() }
+    };
+    let other = match plan.routing.is_stickiness() {
+        true => variant(STICKY.into(), &Routing::LEADER),
+        false => variant(plan.routing_label(), &plan.routing),
+    };
+    let variants = vec![variant(NOT_STICKY.into(), &Routing::HOME), other];
     let mut file = default_experiment_file(plan, "Sticky or not?", variants);
     file.design = template_design();
     file

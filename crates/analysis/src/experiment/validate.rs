@@ -305,10 +305,7 @@ mod tests {
         let plans = [0, 1].map(|variant| experiment.period_plan(variant, 3).unwrap());
         assert_eq!(plans[0].seed, plans[1].seed);
         assert_ne!(plans[0].seed, experiment.period_plan(0, 4).unwrap().seed);
-        assert!(
-            plans[0].switches.disable_leader_stickiness
-                && !plans[1].switches.disable_leader_stickiness
-        );
+        assert!(plans[0].routing.stays_home() && !plans[1].routing.stays_home());
         assert_eq!(plans[0].load.warmup, Micros(2_000_000));
         assert_eq!(plans[0].load.duration, Micros(6_000_000));
         // The random order is saved in the file, and is the same when the file is read again.

@@ -18,7 +18,7 @@ use super::levels::{level_count, levels_of};
 use super::names::split_quantity;
 use super::pattern::{PathMatch, REPEAT_NAME};
 use super::settings::TEST_SETTING;
-use crate::generated_names::states_stickiness;
+use crate::generated_names::states_routing;
 use crate::run::view::RunView;
 
 pub(super) use self::reported_load::describe_ignored_loads;
@@ -32,8 +32,6 @@ const CLIENTS: &str = "clients";
 pub(super) const FILE: &str = "file";
 const PATH: &str = "path";
 const RATE: &str = "rate";
-const SEND_TO_LEADER: &str = "send_to_leader";
-const STICKINESS: &str = "sticky";
 const SWEEP: &str = "sweep";
 const TOOL: &str = "tool";
 const URL: &str = "url";
@@ -208,11 +206,9 @@ impl Dimension {
 
     /// Whether it says nothing beyond `other`, which has the same levels.
     fn is_alias_of(&self, other: &Dimension) -> bool {
-        let is_part_of_stickiness = other.name == STICKINESS && self.name == SEND_TO_LEADER;
         let mut values = self.values.iter().zip(&other.values);
-        let restates = self.kind.is_label()
-            && values.all(|(label, value)| label_restates(label, &other.name, value));
-        is_part_of_stickiness || restates
+        self.kind.is_label()
+            && values.all(|(label, value)| label_restates(label, &other.name, value))
     }
 
     fn naming_drawbacks(&self) -> NamingDrawbacks {
@@ -374,8 +370,8 @@ struct NamingDrawbacks {
 /// user's free text, so this goes by the usual ways to write a setting into a name.
 fn label_restates(label: &str, dimension: &str, value: &str) -> bool {
     let is_assignment = label.contains('=') && ![URL, PATH, TOOL].contains(&dimension);
-    let is_stickiness = dimension == STICKINESS && states_stickiness(label);
+    let is_routing = stated::is_of_routing(dimension) && states_routing(label);
     let is_same_number =
         split_quantity(label).is_some_and(|(_, number)| value.parse() == Ok(number));
-    label == value || is_assignment || is_stickiness || is_same_number
+    label == value || is_assignment || is_routing || is_same_number
 }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use fwit_plan::plan::ReadRouting;
-use fwit_plan::plan::name::{NOT_STICKY, STICKY, test_name};
+use fwit_plan::plan::name::test_name;
+use fwit_plan::plan::routing::is_routing_label;
 use fwit_quantities::units::capitalize;
 use fwit_run_file::import_source::file_stem;
 
@@ -154,11 +154,9 @@ pub(crate) fn has_injected_fault(run: &RunView) -> bool {
 
 /// The name as it begins a sentence. Capitalizing a user's word, such as “etcd”, would change it.
 pub fn capitalize_generated(name: &str) -> String {
-    let mut rests = [STICKY, NOT_STICKY, WITH_FAULT, NO_FAULT, UNNAMED]
-        .into_iter()
-        .chain(ReadRouting::all_labels())
-        .filter_map(|phrase| name.strip_prefix(phrase));
-    if rests.any(|rest| rest.is_empty() || rest.starts_with([' ', ','])) {
+    let ends = name.match_indices([' ', ',']).map(|(end, _)| end).chain([name.len()]);
+    let mut openings = ends.map(|end| &name[..end]);
+    if openings.any(|it| is_routing_label(it) || [WITH_FAULT, NO_FAULT, UNNAMED].contains(&it)) {
         capitalize(name)
     } else {
         name.into()

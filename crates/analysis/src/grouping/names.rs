@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_plan::plan::name::NOT_STICKY;
+use fwit_plan::plan::routing::NOT_STICKY;
 use fwit_run_file::import_source::{file_stem, path_of_run};
 
 use super::levels::{distinct_count, level_count, levels_of};

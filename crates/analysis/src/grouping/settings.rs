@@ -1,8 +1,7 @@
 //! The settings in which compared runs differ, as the user knows them from the form.
 
-use fwit_plan::plan::READ_FROM_FIELD;
+use fwit_plan::plan::ROUTING_FIELDS;
 use fwit_plan::plan::fields::{field_label, format_field_value_with_unit};
-use fwit_plan::plan::name::{LEADER_NOT_AMONG_NODES, NOT_STICKY, STICKY};
 use fwit_quantities::units::{Micros, capitalize, format_planned_duration};
 use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
 use fwit_run_file::import_source::{IMPORTED_PROTOCOL, PLANNED_DURATION};
@@ -61,7 +60,7 @@ pub struct DifferingSetting {
     pub values: Vec<String>,
     /// The value in a run's name: `20 clients`, `not sticky`. Empty if it does not name the run.
     pub phrases: Vec<String>,
-    /// Whether it is the number of clients or stickiness, which are the first choice for names.
+    /// Whether it is the number of clients or the routing, which are the first choice for names.
     pub is_basic: bool,
 }
 
@@ -102,21 +101,22 @@ impl DifferingSetting {
     pub(super) fn from_plans(difference: &PlanDifference, runs: &[&RunView]) -> DifferingSetting {
         let PlanDifference { field, values } = difference;
         let label = field_label(field);
+        let is_routing = ROUTING_FIELDS.contains(&field.as_str());
+        let routings =
+            Vec::from_iter(runs.iter().filter(|_| is_routing).map(|run| run.routing_label()));
+        // Both ways to stick to the leader have one label.
+        let routings_differ = routings.windows(2).any(|pair| pair[0] != pair[1]);
         let runs = Vec::from_iter(values.iter().enumerate().map(|(run, value)| {
             let value = format_field_value_with_unit(field, value);
-            let lacks_leader = runs.get(run).is_some_and(|run| run.lacks_leader_to_stick_to());
-            let phrase = match field.as_str() {
-                STICKINESS_PATH if lacks_leader => Some(LEADER_NOT_AMONG_NODES.into()),
-                READ_FROM_FIELD => {
-                    runs.get(run).and_then(|run| run.file.plan.routing_label()).map(String::from)
-                }
-                _ => describe_value(field, &label, &value),
+            let phrase = match routings_differ {
+                true => routings.get(run).cloned(),
+                false => describe_value(field, &label, &value),
             };
             RunSetting { phrase, value }
         }));
         DifferingSetting {
             field: Some(field.clone()),
-            is_basic: field == STICKINESS_PATH,
+            is_basic: routings_differ,
             ..DifferingSetting::new(label, runs)
         }
     }
@@ -145,8 +145,6 @@ impl ValueKind {
 fn describe_value(field: &str, label: &str, value: &str) -> Option<String> {
     let label = label.to_lowercase();
     Some(match (field, ValueKind::of_formatted(value)) {
-        (STICKINESS_PATH, ValueKind::On) => STICKY.into(),
-        (STICKINESS_PATH, _) => NOT_STICKY.into(),
         (_, ValueKind::Absent) => return None,
         (_, ValueKind::On) => format!("{label} on"),
         (_, ValueKind::Off) => format!("{label} off"),
@@ -155,7 +153,6 @@ fn describe_value(field: &str, label: &str, value: &str) -> Option<String> {
     })
 }
 
-const STICKINESS_PATH: &str = "disable_leader_stickiness";
 /// The clients and the duration are taken from the measurements instead.
 const IGNORED_PATHS: [&str; 4] =
     ["load.entities", "load.duration_s", "version", "cluster.sim.leader"];
@@ -186,7 +183,7 @@ fn relevant_plan_differences(runs: &[&RunView]) -> Vec<PlanDifference> {
 /// The most relevant comes first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Relevance {
-    Stickiness,
+    Routing,
     Other,
     /// Two clusters differ in many details, which would hide a different load.
     Cluster,
@@ -196,7 +193,7 @@ enum Relevance {
 impl Relevance {
     fn of_field(path: &str) -> Relevance {
         match path {
-            STICKINESS_PATH => Relevance::Stickiness,
+            _ if ROUTING_FIELDS.contains(&path) => Relevance::Routing,
             SEED_PATH => Relevance::Seed,
             _ if path.starts_with(CLUSTER_PREFIX) => Relevance::Cluster,
             _ => Relevance::Other,

@@ -41,7 +41,7 @@ pub struct RunProfile {
     /// Only if it routes its reads. Stored profiles have none.
     #[serde(skip)]
     pub(super) routed_clients: Option<ClientGroups>,
-    /// If it has `read_from`: each forwarded read, with the local one that takes its place.
+    /// If its routing has replaced any: each forwarded read, with the local one that takes its place.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) replaced_reads: Vec<(String, String)>,
 }
@@ -95,8 +95,7 @@ impl RunProfile {
                 .map(|flow| (flow.name.clone(), flow.steps.len()))
                 .collect(),
             percentiles_by_op: percentiles.collect(),
-            routed_clients: (run.file.plan.routes_reads_separately()
-                && measure == Measure::Cluster)
+            routed_clients: (run.file.plan.routing().routes_reads() && measure == Measure::Cluster)
                 .then(|| run.client_groups.clone()),
             ..RunProfile::from_metadata(&run.file)
         }
@@ -120,7 +119,8 @@ impl RunProfile {
             responses: RunResponses::of_period(run),
             routed_clients: run
                 .plan
-                .routes_reads_separately()
+                .routing()
+                .routes_reads()
                 .then(|| ClientGroups::from_period(run)),
             generator: GeneratorProfile::new(
                 run,

@@ -255,7 +255,7 @@ fn pool_routed_clients(side: &[&RunProfile]) -> Option<ClientGroups> {
 
 #[cfg(test)]
 mod tests {
-    use fwit_plan::plan::ReadRouting;
+    use fwit_plan::plan::{Routing, Target};
     use fwit_plan::protocol::OperationKind;
     use fwit_run_file::format::{HomeLatency, HomeRecord, RunFile};
     use fwit_stats::sparse::SparseHistogram;
@@ -269,7 +269,7 @@ mod tests {
         latencies_us.repeat(100).into_iter().for_each(|us| hist.record(us));
         let reads = HomeLatency { hist, ..HomeLatency::new("get".into(), OperationKind::Read) };
         let mut file = RunFile::new(Default::default());
-        file.plan.read_from = Some(ReadRouting::Followers);
+        file.plan.set_routing(&Routing::from_reads(Target::Followers));
         file.homes.push(HomeRecord { node: "n1".into(), clients: 4, latency: vec![reads] });
         RunProfile {
             routed_clients: Some(ClientGroups::from_run(&file, is_steady)),

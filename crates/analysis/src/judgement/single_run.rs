@@ -63,7 +63,7 @@ impl DistantLeader<'_> {
         let included_in =
             match (may_include_rtt(OperationKind::Read), may_include_rtt(OperationKind::Write)) {
                 _ if rtt >= slowest_median => RoundTripShare::NoMedian,
-                _ if run.file.plan.routes_reads_separately() => RoundTripShare::NoMedian,
+                _ if run.file.plan.routing().routes_reads() => RoundTripShare::NoMedian,
                 (true, false) => RoundTripShare::Reads,
                 (false, true) => RoundTripShare::Writes,
                 _ => RoundTripShare::AllRequests,

@@ -6,7 +6,6 @@ mod sample;
 
 use std::collections::BTreeSet;
 
-use fwit_plan::plan::ReadRouting;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_run_file::format::{EstimatedValues, HomeRecord, OutcomeCounts, RunFile};
@@ -99,7 +98,7 @@ impl ClientGroups {
             leader: leader.map(|node| node.name.clone()),
             is_steady,
             has_coarse_tails: file.left_out.iter().any(|label| label == OMITTED_TAILS_LABEL),
-            alternates_reads: file.plan.read_from.is_some_and(ReadRouting::spreads_reads),
+            alternates_reads: file.plan.routing().reads().spreads_requests(),
             ..ClientGroups::default()
         }
     }

@@ -137,7 +137,7 @@ mod tests {
         let mut b = sample_run_view("b", 1.0);
         let mut plan = preset_plan("quick").unwrap();
         plan.name = "another".into();
-        plan.switches.disable_leader_stickiness = true;
+        plan.routing = fwit_plan::plan::Routing::HOME;
         plan.cluster.nodes.truncate(2);
         b.file.plan = serialization::to_plan_file(&plan);
         let differences = diff_run_plans(&[&a, &b]);

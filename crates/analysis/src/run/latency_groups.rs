@@ -168,8 +168,7 @@ fn client_latencies(file: &RunFile, client: &ClientRecord) -> ClientMeanLatencie
         });
     }
     let node = client.sticky_node.as_ref().unwrap_or(&client.home);
-    let has_one_node =
-        !node.is_empty() && !file.plan.read_from.is_some_and(|routing| routing.spreads_reads());
+    let has_one_node = !node.is_empty() && !file.plan.routing().reads().spreads_requests();
     ClientMeanLatencies { name: client.name.clone(), node: has_one_node.then(|| node.clone()), ops }
 }
 

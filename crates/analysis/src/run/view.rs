@@ -3,7 +3,7 @@
 //! These types are plain data that is sent between worker and page; `run::summary` computes and
 //! tests them. Every latency is in microseconds. The HDR histograms stay in the run file.
 
-use fwit_plan::plan::name::{LEADER_NOT_AMONG_NODES, is_stickiness_label};
+use fwit_plan::plan::routing::{LEADER_NOT_AMONG_NODES, is_routing_label};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
@@ -151,10 +151,11 @@ impl RunView {
     pub fn new(file: RunFile) -> RunView {
         let mut view = RunView { file, ..RunView::default() };
         if view.lacks_leader_to_stick_to() {
-            let parts =
-                view.file.name.split(", ").map(|part| {
-                    if is_stickiness_label(part) { LEADER_NOT_AMONG_NODES } else { part }
-                });
+            let parts = view
+                .file
+                .name
+                .split(", ")
+                .map(|part| if is_routing_label(part) { LEADER_NOT_AMONG_NODES } else { part });
             view.file.name = Vec::from_iter(parts).join(", ");
         }
         view
@@ -183,9 +184,16 @@ impl RunView {
         self.outages.is_empty() && has_steady_conditions(&self.file, self.total.error_share())
     }
 
-    /// Whether leader stickiness was on.
+    /// Whether clients kept to the leader, at least for their writes.
     pub fn is_sticky(&self) -> bool {
-        self.file.plan.has_leader() && !self.file.plan.disable_leader_stickiness
+        self.file.plan.routing().writes().is_leader()
+    }
+
+    pub fn routing_label(&self) -> String {
+        match self.lacks_leader_to_stick_to() {
+            true => LEADER_NOT_AMONG_NODES.into(),
+            false => self.file.plan.routing_label(),
+        }
     }
 
     /// Whether stickiness was on, but only followers reported their role, so that clients had no

@@ -150,7 +150,8 @@ fn max_clients_per_node(plan: &Plan) -> u32 {
     let weighted = (0..operations.len()).filter(|op| plan.has_weight(*op));
     let mut sent = weighted.chain(plan.steps_in_mix().map(|step| step.op));
     let writes = sent.any(|op| operations[op].kind != OperationKind::Read);
-    if !plan.switches.disable_leader_stickiness || writes {
+    let stays_home = plan.routing.stays_home() && plan.cluster.protocol.supports_leader_discovery();
+    if !stays_home || writes {
         return all;
     }
     let nodes = plan.cluster.nodes.len().max(1) as u64;
@@ -197,14 +198,14 @@ mod tests {
         let mut plan =
             plan_with_nodes(&["http://127.0.0.1:1", "http://127.0.0.1:2", "http://127.0.0.1:3"]);
         assert_eq!((max_clients_per_node(&plan), addresses_needed_per_node(&plan)), (50, 9));
-        plan.switches.disable_leader_stickiness = true;
+        plan.routing = fwit_plan::plan::Routing::HOME;
         assert_eq!((max_clients_per_node(&plan), addresses_needed_per_node(&plan)), (50, 9));
         // Reads stay at the home node, with 17 clients each on average.
         plan.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "get"));
         assert_eq!((max_clients_per_node(&plan), addresses_needed_per_node(&plan)), (25, 5));
         plan.load.clients = 6;
         assert_eq!(addresses_needed_per_node(&plan), 1);
-        plan.switches.disable_leader_stickiness = false;
+        plan.routing = fwit_plan::plan::Routing::STICKY_NODE;
         plan.load.clients = 0;
         assert_eq!(addresses_needed_per_node(&plan), 1);
     }

@@ -238,8 +238,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let is_read = operations[op].kind == OperationKind::Read;
         let url_node =
             operations[op].url_name().and_then(|name| self.node_of_url(name, reserved, pass));
-        let read_node =
-            url_node.or_else(|| is_read.then(|| self.route.borrow_mut().route_read(cluster))?);
+        let chosen_node =
+            url_node.or_else(|| self.route.borrow_mut().choose_node(!is_read, cluster, now));
         shared.recording.recorder.borrow_mut().record_request_arrival(due, now);
         let mut pending = PendingRequest::new(
             shared,
@@ -252,11 +252,13 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         );
         pending.step = step;
         pending.sample.earlier_tries = step.map_or(Micros::ZERO, |step| step.earlier_tries);
-        if let (Some(loss), None) = (loss, read_node) {
+        if let (Some(loss), None) = (loss, chosen_node) {
             // Rare paths are boxed, so that their state is not copied for every request.
             pending.sample.redirect = Box::pin(self.rediscover_leader(loss)).await;
         }
-        let node = read_node.unwrap_or_else(|| self.route().target());
+        let node = chosen_node.unwrap_or_else(|| self.route().target());
+        let _in_flight =
+            self.route().seeks_least_busy().then(|| cluster.node_loads.count_request(node));
         pending.sample.first_node = node;
         let permit = pending.acquire_permit(node, false).await?;
 
@@ -352,10 +354,10 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
 
     fn record_routed_read(&self, sample: &RequestSample) {
         let shared = &*self.shared;
-        if let Some(routing) = shared.plan.switches.read_from
-            && shared.recording.is_measured(sample.issued)
-        {
-            let is_missed = self.route().misses(routing, sample.first_node, self.cluster_view());
+        let routing = &shared.plan.routing;
+        if routing.names_reads() && shared.recording.is_measured(sample.issued) {
+            let is_missed =
+                self.route().misses(routing.reads(), sample.first_node, self.cluster_view());
             let reads = &mut shared.recording.recorder.borrow_mut().traffic.routed_reads;
             reads.count += 1;
             reads.missed += u64::from(is_missed);
@@ -502,6 +504,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             is_leader_hidden: routing.node_reports.is_leader_hidden(),
             unreachable_nodes: &routing.unreachable_nodes,
             node_health: &routing.node_health,
+            node_loads: &routing.node_loads,
         }
     }
 
@@ -534,6 +537,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             has_response: response.is_some(),
             was_redirected: sample.redirected,
             is_write: request.operation.kind != OperationKind::Read,
+            latency: now.since(sample.issued),
             at: now,
         };
         // The remembered leader may have changed. The next redirected request asks for it again.

@@ -1,16 +1,17 @@
-//! Decides to which node a client sends its next request: stickiness, read routing and failover.
+//! Decides to which node a client sends its next request: stickiness, routing and failover.
 //!
 //! A client starts at its home node. With stickiness, it stays where a redirect ends, and searches
 //! for the leader after a failure there. Without a leader, it leaves a node that does not respond
-//! until that node is back. With `read_from`, reads may have a route of their own.
+//! until that node is back. Other targets choose a node for each request.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-use fwit_plan::plan::{Plan, ReadRouting};
+use fwit_plan::plan::{Plan, Target};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
+use super::node_loads::NodeLoads;
 use crate::cluster::node_health::NodeHealth;
 
 /// Nodes within this of the lowest round-trip time are the nearest: MongoDB's `localThresholdMS`.
@@ -33,15 +34,14 @@ impl RoutePolicy {
         let protocol = &plan.cluster.protocol;
         if !protocol.supports_leader_discovery() {
             // Only a status request can show that an abandoned node is back.
-            let can_fail_over = plan.load.failover && protocol.sends_status_requests();
+            let can_fail_over =
+                plan.load.failover && protocol.sends_status_requests() && plan.routing.stays_home();
             return if can_fail_over { RoutePolicy::Failover } else { RoutePolicy::Home };
         }
-        if plan.switches.disable_leader_stickiness {
-            RoutePolicy::Home
-        } else if plan.switches.send_to_leader || plan.switches.read_from.is_some() {
-            RoutePolicy::ReportedLeader
-        } else {
-            RoutePolicy::Sticky
+        match [plan.routing.reads(), plan.routing.writes()] {
+            [Target::StickyNode, _] => RoutePolicy::Sticky,
+            [Target::Leader, _] | [_, Target::Leader] => RoutePolicy::ReportedLeader,
+            _ => RoutePolicy::Home,
         }
     }
 }
@@ -57,6 +57,7 @@ pub(super) struct ClusterView<'a> {
     pub is_leader_hidden: bool,
     pub unreachable_nodes: &'a UnreachableNodes,
     pub node_health: &'a NodeHealth,
+    pub node_loads: &'a NodeLoads,
 }
 
 /// How the last hop of a request has ended.
@@ -68,6 +69,8 @@ pub(super) struct HopEnd {
     /// Whether a redirect has led to this hop.
     pub was_redirected: bool,
     pub is_write: bool,
+    /// Of the whole request.
+    pub latency: Micros,
     pub at: Micros,
 }
 
@@ -102,14 +105,76 @@ impl LeaderLoss {
     }
 }
 
+/// The indexes of [`Route::choices`].
+const READS: usize = 0;
+const WRITES: usize = 1;
+
+/// Chooses the node for each of a client's reads, or for each of its writes.
+#[derive(Debug)]
+struct NodeChoice {
+    target: Target,
+    /// The target's own nodes, or else all of the plan.
+    nodes: Vec<u16>,
+    /// Counts the client's requests, to take the nodes in turn. Clients begin at different ones.
+    turn: usize,
+}
+
+impl NodeChoice {
+    /// `None` if the client keeps one node for this target.
+    fn new(plan: &Plan, target: &Target, client: u32) -> Option<NodeChoice> {
+        if target.is_leader() || plan.routing.stays_home() {
+            return None;
+        }
+        let all = &plan.cluster.nodes;
+        let index_of = |name: &String| Some(all.iter().position(|node| node.name == *name)? as u16);
+        let nodes = match target {
+            Target::Nodes(names) => names.iter().filter_map(index_of).collect(),
+            _ => (0..all.len() as u16).collect(),
+        };
+        Some(NodeChoice { target: target.clone(), nodes, turn: client as usize })
+    }
+
+    /// For a target that all clients share. If none of its nodes is available, all are.
+    fn choose_listed(&self, is_write: bool, cluster: ClusterView<'_>, now: Micros) -> Option<u16> {
+        let is_available = |node: &u16| cluster.node_health.is_available(*node, now);
+        let available = Vec::from_iter(self.nodes.iter().copied().filter(is_available));
+        let nodes = if available.is_empty() { &self.nodes } else { &available };
+        if self.target == Target::LeastBusy {
+            return cluster.node_loads.choose_less_busy(nodes, now);
+        }
+        Some(nodes[cluster.node_loads.next_turn(is_write).checked_rem(nodes.len())?])
+    }
+
+    /// For a target that prefers some nodes, and takes the others if those don't respond.
+    fn choose_preferred(
+        &mut self,
+        home: u16,
+        leader: Option<u16>,
+        mut nodes: Vec<(u16, Micros)>,
+    ) -> Option<u16> {
+        let lowest_rtt = nodes.iter().map(|(_, rtt)| *rtt).min().unwrap_or_default();
+        let is_preferred = |&(node, rtt): &(u16, Micros)| match self.target {
+            Target::Followers => Some(node) != leader,
+            Target::Nearest => rtt <= lowest_rtt + LATENCY_WINDOW,
+            _ => node == home,
+        };
+        if nodes.iter().any(is_preferred) {
+            nodes.retain(is_preferred);
+        }
+        let index = self.turn.checked_rem(nodes.len());
+        self.turn = self.turn.wrapping_add(1);
+        Some(nodes[index?].0)
+    }
+}
+
 /// Where one client sends its requests.
 #[derive(Debug)]
 pub struct Route {
     policy: RoutePolicy,
-    /// `None` if reads go where writes go.
-    read_from: Option<ReadRouting>,
-    /// Counts its routed reads, to take the nodes in turn. Clients begin at different ones.
-    read_turn: usize,
+    /// For reads and for writes. `None` if they go to [`Route::target`].
+    choices: [Option<NodeChoice>; 2],
+    /// Whether a chosen node that does not respond is avoided.
+    avoids_failed_nodes: bool,
     last_read_node: Option<u16>,
     client: u32,
     /// The number of the plan's nodes.
@@ -126,8 +191,10 @@ impl Route {
     pub(super) fn new(plan: &Plan, client: u32, home: u16) -> Route {
         Route {
             policy: RoutePolicy::from_plan(plan),
-            read_from: plan.switches.read_from.filter(|routing| *routing != ReadRouting::Leader),
-            read_turn: client as usize,
+            choices: [plan.routing.reads(), plan.routing.writes()]
+                .map(|target| NodeChoice::new(plan, target, client)),
+            avoids_failed_nodes: plan.load.failover
+                || plan.cluster.protocol.supports_leader_discovery(),
             last_read_node: None,
             client,
             node_count: plan.cluster.nodes.len() as u16,
@@ -146,10 +213,10 @@ impl Route {
     /// The leader that the client sticks to. If the protocol has no leader, the node that it uses
     /// instead of its home node. `None` if it keeps reading from its home node.
     pub fn sticky_node(&self) -> Option<u16> {
-        self.sticky_node.filter(|_| self.read_from != Some(ReadRouting::Home))
+        self.sticky_node.filter(|_| !self.chooses_by(&Target::Home, READS))
     }
 
-    /// The node for the next request, unless that is a routed read.
+    /// The node for the next request, unless one is chosen for it.
     pub fn target(&self) -> u16 {
         self.sticky_node.unwrap_or(self.home)
     }
@@ -159,37 +226,49 @@ impl Route {
         self.last_read_node.unwrap_or(self.target())
     }
 
-    /// The node for a read, which then waits for no search. `None` if the read goes to the target.
-    pub(super) fn route_read(&mut self, cluster: ClusterView<'_>) -> Option<u16> {
-        let routing = self.read_from?;
-        let mut nodes = cluster.node_health.available_nodes();
-        let leader = cluster.leader.or(self.sticky_node);
-        let lowest_rtt = nodes.iter().map(|(_, rtt)| *rtt).min().unwrap_or_default();
-        let is_preferred = |&(node, rtt): &(u16, Micros)| match routing {
-            ReadRouting::Leader => Some(node) == leader,
-            ReadRouting::Home => node == self.home,
-            ReadRouting::Followers => Some(node) != leader,
-            ReadRouting::Nearest => rtt <= lowest_rtt + LATENCY_WINDOW,
-        };
-        if nodes.iter().any(is_preferred) {
-            nodes.retain(is_preferred);
-        }
-        let index = self.read_turn.checked_rem(nodes.len());
-        self.read_turn = self.read_turn.wrapping_add(1);
-        self.last_read_node = Some(index.map_or(self.home, |index| nodes[index].0));
-        self.last_read_node
+    fn chooses_by(&self, target: &Target, kind: usize) -> bool {
+        self.choices[kind].as_ref().is_some_and(|choice| choice.target == *target)
     }
 
-    /// Whether a read at this node is not known to be where the routing wants it.
-    pub(super) fn misses(&self, routing: ReadRouting, node: u16, cluster: ClusterView<'_>) -> bool {
-        match routing {
-            ReadRouting::Leader => cluster.leader.or(self.sticky_node) != Some(node),
-            ReadRouting::Home => node != self.home,
-            ReadRouting::Followers => {
-                cluster.leader.or(self.sticky_node).is_none_or(|leader| leader == node)
-                    || !cluster.node_health.is_up(node)
+    /// Whether its requests must be counted in [`NodeLoads`].
+    pub(super) fn seeks_least_busy(&self) -> bool {
+        [READS, WRITES].into_iter().any(|kind| self.chooses_by(&Target::LeastBusy, kind))
+    }
+
+    /// The node for a request, which then waits for no search. `None` if it goes to the target.
+    pub(super) fn choose_node(
+        &mut self,
+        is_write: bool,
+        cluster: ClusterView<'_>,
+        now: Micros,
+    ) -> Option<u16> {
+        let choice = self.choices[usize::from(is_write)].as_mut()?;
+        let chosen = match choice.target {
+            Target::RoundRobin | Target::LeastBusy | Target::Nodes(_) => {
+                choice.choose_listed(is_write, cluster, now)
             }
-            ReadRouting::Nearest => !cluster.node_health.is_up(node),
+            _ => {
+                let nodes = cluster.node_health.available_nodes(now);
+                choice.choose_preferred(self.home, cluster.leader.or(self.sticky_node), nodes)
+            }
+        };
+        let node = chosen.unwrap_or(self.home);
+        if !is_write {
+            self.last_read_node = Some(node);
+        }
+        Some(node)
+    }
+
+    /// Whether a read at this node is not known to be at its target.
+    pub(super) fn misses(&self, target: &Target, node: u16, cluster: ClusterView<'_>) -> bool {
+        let leader = cluster.leader.or(self.sticky_node);
+        let health = cluster.node_health;
+        match target {
+            Target::Leader => leader != Some(node),
+            Target::Home => node != self.home,
+            Target::Followers => leader.is_none_or(|leader| leader == node) || !health.is_up(node),
+            Target::Nearest => health.is_polled() && !health.is_up(node),
+            Target::StickyNode | Target::RoundRobin | Target::LeastBusy | Target::Nodes(_) => false,
         }
     }
 
@@ -219,14 +298,10 @@ impl Route {
     }
 
     pub(super) fn after_request(&mut self, end: HopEnd, cluster: ClusterView<'_>) {
-        if self.read_from.is_some() {
-            // During an election, writes time out at nodes that still serve reads.
-            let is_write_timeout = end.is_write && end.outcome == RequestOutcome::Timeout;
-            if end.is_unreachable() && !is_write_timeout {
-                cluster.node_health.mark_down(end.node);
-            }
-            // A routed read says nothing about the leader.
-            if !end.is_write {
+        if self.choices.iter().any(Option::is_some) {
+            self.inform_choices(end, cluster);
+            // A request with a chosen node says nothing about the leader.
+            if self.choices[usize::from(end.is_write)].is_some() {
                 return;
             }
         }
@@ -237,6 +312,26 @@ impl Route {
                 cluster.unreachable_nodes.mark_unreachable(end.node);
             }
             RoutePolicy::Failover | RoutePolicy::Home => {}
+        }
+    }
+
+    /// Records what the choices of all clients depend on.
+    fn inform_choices(&self, end: HopEnd, cluster: ClusterView<'_>) {
+        let health = cluster.node_health;
+        // During an election, writes time out at nodes that still serve reads.
+        let may_be_election =
+            health.is_polled() && end.is_write && end.outcome == RequestOutcome::Timeout;
+        if end.is_unreachable() && !may_be_election && self.avoids_failed_nodes {
+            health.record_failure(end.node, end.at);
+        }
+        let is_round_trip = end.has_response && !end.was_redirected;
+        if is_round_trip && !health.is_polled() && self.chooses_by(&Target::Nearest, READS) {
+            health.record_status(end.node, end.latency);
+        }
+        if self.seeks_least_busy() && end.outcome.is_success() {
+            cluster.node_loads.record_success(end.latency);
+        } else if self.seeks_least_busy() && end.outcome.is_error() {
+            cluster.node_loads.record_failure(end.node, end.at);
         }
     }
 
@@ -305,7 +400,7 @@ impl UnreachableNodes {
 
 #[cfg(test)]
 mod tests {
-    use fwit_plan::plan::preset_plan;
+    use fwit_plan::plan::{Routing, preset_plan};
     use fwit_quantities::sample::RequestOutcome::{
         Network, NotLeader, RateLimited, Timeout, Unavailable,
     };
@@ -371,8 +466,20 @@ mod tests {
         Route { policy, node_count: 3, ..Route::new(&preset_plan("quick").unwrap(), client, 1) }
     }
 
+    type SharedState = (UnreachableNodes, NodeHealth, NodeLoads);
+
+    fn shared_state() -> SharedState {
+        let plan = preset_plan("quick").unwrap();
+        (UnreachableNodes::default(), NodeHealth::new(&plan), NodeLoads::new(&plan))
+    }
+
+    fn route_with_reads(target: Target) -> Route {
+        let plan = preset_plan("quick").unwrap().with_routing(Routing::from_reads(target));
+        Route::new(&plan, 0, 1)
+    }
+
     fn unknown_cluster(
-        (unreachable_nodes, node_health): &(UnreachableNodes, NodeHealth),
+        (unreachable_nodes, node_health, node_loads): &SharedState,
     ) -> ClusterView<'_> {
         ClusterView {
             leader: None,
@@ -380,11 +487,12 @@ mod tests {
             is_leader_hidden: false,
             unreachable_nodes,
             node_health,
+            node_loads,
         }
     }
 
     fn next_after(mut route: Route, events: &[Event]) -> Next {
-        let nodes = Default::default();
+        let nodes = shared_state();
         let mut cluster = unknown_cluster(&nodes);
         for (at, event) in (1..).map(Micros).zip(events) {
             let loss = route.before_request(cluster);
@@ -394,6 +502,7 @@ mod tests {
                 has_response: !matches!(outcome, Network | Timeout),
                 was_redirected: matches!(event, Redirected(..)),
                 is_write: !matches!(event, Read(_)),
+                latency: Micros::ZERO,
                 at,
             };
             match *event {
@@ -421,7 +530,7 @@ mod tests {
 
     #[test]
     fn reads_take_the_preferred_nodes_in_turn_and_avoid_failed_ones() {
-        use ReadRouting::{Followers, Nearest};
+        use Target::{Followers, Nearest};
         for (routing, leader, failed, expected) in [
             (Followers, 0, &[][..], [1, 2, 1, 2]),
             (Followers, 1, &[], [0, 2, 0, 2]),
@@ -430,15 +539,15 @@ mod tests {
             (Nearest, 0, &[], [0, 1, 0, 1]),
             (Nearest, 0, &[0], [1, 2, 1, 2]),
             (Nearest, 0, &[0, 1, 2], [1; 4]),
-            (ReadRouting::Home, 0, &[], [1; 4]),
-            (ReadRouting::Home, 0, &[1], [0, 2, 0, 2]),
+            (Target::Home, 0, &[], [1; 4]),
+            (Target::Home, 0, &[1], [0, 2, 0, 2]),
         ] {
-            let nodes = Default::default();
+            let nodes = shared_state();
             let cluster = ClusterView { leader: Some(leader), ..unknown_cluster(&nodes) };
             for (node, rtt_us) in [(0, 5_000), (1, 20_000), (2, 20_001), (0, 90_000)] {
                 cluster.node_health.record_status(node, Micros(rtt_us));
             }
-            let mut route = Route { read_from: Some(routing), ..route(ReportedLeader, 0) };
+            let mut route = route_with_reads(routing.clone());
             for &node in failed {
                 let end = HopEnd {
                     node,
@@ -446,12 +555,13 @@ mod tests {
                     has_response: false,
                     was_redirected: false,
                     is_write: false,
+                    latency: Micros::ZERO,
                     at: Micros(1),
                 };
                 route.after_request(end, cluster);
             }
             assert_eq!(
-                [(); 4].map(|()| route.route_read(cluster)),
+                [(); 4].map(|()| route.choose_node(false, cluster, Micros(2))),
                 expected.map(Some),
                 "{routing:?}, {failed:?}"
             );
@@ -461,21 +571,21 @@ mod tests {
 
     #[test]
     fn a_follower_keeps_its_reads_when_a_write_times_out_there() {
-        let nodes = Default::default();
+        let nodes = shared_state();
         let cluster = ClusterView { leader: Some(0), ..unknown_cluster(&nodes) };
         (0..2).for_each(|node| cluster.node_health.record_status(node, Micros(1)));
-        let mut route =
-            Route { read_from: Some(ReadRouting::Followers), ..route(ReportedLeader, 0) };
+        let mut route = route_with_reads(Target::Followers);
         let end = HopEnd {
             node: 1,
             outcome: Timeout,
             has_response: false,
             was_redirected: false,
             is_write: true,
+            latency: Micros::ZERO,
             at: Micros(1),
         };
         route.after_request(end, cluster);
-        assert_eq!(route.route_read(cluster), Some(1));
+        assert_eq!(route.choose_node(false, cluster, Micros(2)), Some(1));
     }
 
     #[test]
@@ -488,7 +598,7 @@ mod tests {
 
     #[test]
     fn a_loss_is_a_false_alarm_only_after_a_response_and_without_an_election() {
-        let nodes = Default::default();
+        let nodes = shared_state();
         let cluster = unknown_cluster(&nodes);
         let loss = LeaderLoss { at: Micros(1), had_response: true, leader: Some(0) };
         assert!(loss.is_false_alarm(Some(0), cluster));

@@ -46,7 +46,11 @@ struct LoggedRun {
 impl LoggedRun {
     fn simulate(plan: &Value, is_sticky: bool) -> LoggedRun {
         let mut plan = parse_plan(&plan.to_string()).unwrap();
-        plan.switches.disable_leader_stickiness = !is_sticky;
+        plan.routing = if is_sticky {
+            fwit_plan::plan::Routing::STICKY_NODE
+        } else {
+            fwit_plan::plan::Routing::HOME
+        };
         let log = Rc::new(Log::default());
         LoggedRun {
             run: with_view(simulate_with_log(plan, &is_sticky.to_string(), log.clone())),

@@ -16,7 +16,7 @@ use fwit_engine::load::request_log::{LoggedRequest, RequestLog, RequestOrigin};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_export::render_html_report;
-use fwit_plan::plan::{Plan, ReadRouting, SimOutage};
+use fwit_plan::plan::{Plan, Routing, SimOutage, Target};
 use fwit_run_file::faults::FaultResult;
 use fwit_test_support::simulated::{simulate_plan, simulate_with_log};
 use fwit_test_support::test_run::TestRun;
@@ -57,7 +57,7 @@ impl RequestLog for Log {
 /// Not sticky, sticky, and with reads from followers.
 fn routings(settings: ExampleSettings) -> [Plan; 3] {
     let [not_sticky, sticky] = settings.plans().unwrap();
-    [not_sticky, sticky.clone(), sticky.with_read_routing(ReadRouting::Followers)]
+    [not_sticky, sticky.clone(), sticky.with_routing(Routing::from_reads(Target::Followers))]
 }
 
 fn with_election(mut plan: Plan) -> Plan {
@@ -94,7 +94,7 @@ fn assert_recount(chart: &ClusterChart, file: &RunFile, log: &[Request], case: &
             NodeReads::TooFew => assert!(reads.len() < 20, "{case}"),
             NodeReads::Unknown => panic!("{case}"),
         }
-        if file.plan.read_from.is_none() {
+        if file.plan.routing().is_stickiness() {
             let clients = last_reads.values().filter(|name| ***name == node.name).count();
             assert_eq!(node.clients, Some(clients as u32), "{case}");
         }

@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::fields::{
-    CLOSED_MODEL, NO_CHOICE, OPEN_MODEL, PlanField, find_plan_field, scalar_fields,
+    CLOSED_MODEL, OPEN_MODEL, PlanField, ROUTING_FIELDS, find_plan_field, scalar_fields,
 };
 use super::file::{ClusterSection, FlowLoadEntry, LoadSection, NodeEntry, PlanFile, StageEntry};
-use super::read_routing::READ_FROM_FIELD;
+use super::routing::Routing;
 use super::split::check_rate_per_part;
 use super::{
     DataFileEntry, Plan, SimCluster, ValidationProblem, serialization, sim_node_index, stages,
@@ -22,9 +22,6 @@ use crate::protocol::file::ProtocolFile;
 use crate::protocol::{CUSTOM_PROTOCOL, Protocol, SIMULATED_PROTOCOL, built_in_protocol};
 
 pub const KEY_PER_CLIENT_FIELD: &str = "key_per_client";
-const SEND_TO_LEADER_FIELD: &str = "send_to_leader";
-/// The text of that field, which the form does not show, if it follows from the stickiness.
-const FOLLOWS_STICKINESS: &str = "auto";
 
 /// The faults that the native engine injects by command, and whether each can be undone.
 pub type NativeFaults = BTreeMap<String, bool>;
@@ -47,6 +44,9 @@ pub struct PlanDraft {
     pub custom: String,
     /// Operation and weight.
     pub mix: Vec<(String, String)>,
+    /// Stickiness is kept while the protocol has no leader, and has no effect then.
+    #[serde(default)]
+    pub routing: Routing,
     /// `0→50 in 30s, 50 for 2m`; empty for a constant load.
     pub stages: String,
     /// By name, the flows with a load of their own. They are edited in YAML.
@@ -81,16 +81,6 @@ pub struct NodeDraft {
 }
 
 impl PlanDraft {
-    /// From now on, sticky clients use the leader even if no node redirects them. Without this, the
-    /// draft keeps the meaning of the plan that it came from.
-    pub fn send_sticky_clients_to_leader(&mut self) {
-        self.set_field_text(SEND_TO_LEADER_FIELD, FOLLOWS_STICKINESS);
-    }
-
-    pub fn sends_sticky_clients_to_leader(&self) -> bool {
-        self.texts.get(SEND_TO_LEADER_FIELD).is_some_and(|text| text == FOLLOWS_STICKINESS)
-    }
-
     /// The text of a field, as shown in the form.
     pub fn field_text(&self, path: &str) -> Option<String> {
         if path == "cluster.nodes" {
@@ -161,6 +151,7 @@ impl PlanDraft {
         // them.
         let nodes_are_implied =
             plan.cluster.sim.as_ref().is_some_and(|sim| sim.to_plan_nodes() == plan.cluster.nodes);
+        let routing = if file.has_routing() { plan.routing.clone() } else { Routing::LEADER };
         let nodes = if nodes_are_implied { Vec::new() } else { file.cluster.nodes };
         let mut draft = PlanDraft {
             name: file.name,
@@ -171,6 +162,7 @@ impl PlanDraft {
             sim: file.cluster.sim.as_ref().map(sim_cluster_to_json).unwrap_or_default(),
             custom: file.cluster.custom.as_ref().map(to_pretty_string).unwrap_or_default(),
             mix: plan.mix.iter().map(|(op, weight)| (op.clone(), weight.to_string())).collect(),
+            routing,
             stages: stages::format_stages(&plan.load.stages),
             flow_loads: file.load.flows,
             thresholds: file.thresholds.join("\n"),
@@ -179,9 +171,6 @@ impl PlanDraft {
             chaos: file.chaos.as_deref().unwrap_or_default().join("\n"),
             texts,
         };
-        if plan.switches.send_to_leader && plan.needs_sending_to_leader() {
-            draft.send_sticky_clients_to_leader();
-        }
         // A fixed rate that is chosen in the form means the same as `--rate`.
         if !draft.is_open_model() {
             draft.set_field_text("load.arrivals", "constant");
@@ -216,8 +205,11 @@ impl PlanDraft {
         if self.resolve_protocol().is_some_and(|protocol| protocol.preload_operation().is_none()) {
             self.set_field_text("keys.preload", "false");
         }
-        if self.resolve_protocol().is_some_and(|protocol| !protocol.supports_leader_discovery()) {
-            self.set_field_text(READ_FROM_FIELD, NO_CHOICE);
+        if self.resolve_protocol().is_some_and(|protocol| !protocol.supports_leader_discovery())
+            && self.routing.needs_leader()
+            && !self.routing.is_stickiness()
+        {
+            self.routing = Routing::LEADER;
         }
         if !self.offers_key_per_client() {
             self.set_field_text(KEY_PER_CLIENT_FIELD, "false");
@@ -229,6 +221,13 @@ impl PlanDraft {
             .is_some_and(|protocol| crate::protocol::with_key_per_client(&protocol).is_some())
     }
 
+    /// That of its plan, even if some fields are invalid. `None` if clients have no choice.
+    pub fn routing_label(&self) -> Option<String> {
+        let file = self.to_plan_file(&mut Vec::new());
+        let file = file.with_defaults();
+        file.has_routing().then(|| file.routing_label())
+    }
+
     /// Parses and validates the form's contents.
     pub fn to_plan(&self) -> Result<Plan, Vec<ValidationProblem>> {
         let mut problems = Vec::new();
@@ -236,10 +235,7 @@ impl PlanDraft {
         let unparsed_fields: Vec<String> =
             problems.iter().map(|p: &ValidationProblem| p.field.clone()).collect();
         match validate_plan(&file) {
-            Ok(mut plan) => {
-                if self.sends_sticky_clients_to_leader() {
-                    plan.switches.send_to_leader = plan.needs_sending_to_leader();
-                }
+            Ok(plan) => {
                 let commands = self.native.as_ref().filter(|_| !self.is_simulated());
                 problems
                     .extend(plan.unsupported_fault_problems(|name| commands?.get(name).copied()));
@@ -272,7 +268,7 @@ impl PlanDraft {
         flows.retain(|name, _| {
             cluster.custom.as_ref().is_some_and(|it| it.flows.contains_key(name))
         });
-        let file = PlanFile {
+        let mut file = PlanFile {
             name: self.name.clone(),
             cluster,
             load: LoadSection { stages, flows, ..LoadSection::default() },
@@ -282,6 +278,7 @@ impl PlanDraft {
             data: self.used_data_entries(),
             ..PlanFile::default()
         };
+        file.set_routing(&self.routing);
 
         // The other fields are known only by their paths, so they are set in the file's JSON.
         let mut json = serde_json::to_value(&file).unwrap_or_default();
@@ -344,11 +341,8 @@ impl PlanDraft {
 
     fn set_scalar_fields(&self, json: &mut Value, parser: &mut DraftFieldParser<'_>) {
         let model = self.load_model();
-        for field in scalar_fields_except_name().filter(|field| field.applies_to_model(model)) {
+        for field in fields_with_texts().filter(|field| field.applies_to_model(model)) {
             let text = self.texts.get(&*field.path).map_or(field.default, String::as_str);
-            if field.path == SEND_TO_LEADER_FIELD && text == FOLLOWS_STICKINESS {
-                continue;
-            }
             let Some(value) = parser.parse_field(&field.path, text) else { continue };
             let (section, name) = match field.path.rsplit_once('.') {
                 Some((section, name)) => (json.get_mut(section), name),
@@ -374,8 +368,8 @@ impl PlanDraft {
 }
 
 /// The fields whose texts are in [`PlanDraft::texts`].
-fn scalar_fields_except_name() -> impl Iterator<Item = &'static PlanField> {
-    scalar_fields().filter(|field| field.path != "name")
+fn fields_with_texts() -> impl Iterator<Item = &'static PlanField> {
+    scalar_fields().filter(|field| field.path != "name" && !ROUTING_FIELDS.contains(&&*field.path))
 }
 
 /// A value of a plan file as text.
@@ -402,7 +396,7 @@ fn deserialize_texts<'de, D: serde::Deserializer<'de>>(
         let text = stored.remove(&*field.path).unwrap_or_else(|| field.default.into());
         (field.path.to_string(), text)
     };
-    Ok(scalar_fields_except_name().map(text_of).collect())
+    Ok(fields_with_texts().map(text_of).collect())
 }
 
 impl NodeDraft {
@@ -416,7 +410,7 @@ impl NodeDraft {
 fn scalar_field_texts(file: &PlanFile) -> BTreeMap<String, String> {
     let json = serde_json::to_value(file).unwrap_or_default();
     let mut texts = BTreeMap::new();
-    for field in scalar_fields_except_name() {
+    for field in fields_with_texts() {
         let value = json.pointer(&format!("/{}", field.path.replace('.', "/")));
         let text = value.map_or_else(|| field.default.into(), value_to_form_text);
         texts.insert(field.path.to_string(), text);
@@ -479,19 +473,6 @@ impl DraftFieldParser<'_> {
 mod tests {
     use super::super::{PLAN_PRESETS, preset_plan};
     use super::*;
-
-    #[test]
-    fn sticky_clients_use_the_leader_unless_the_draft_is_from_a_plan_without_that() {
-        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
-        let sends_to_leader = |draft: &PlanDraft| draft.to_plan().unwrap().switches.send_to_leader;
-        assert!(!sends_to_leader(&draft));
-        draft.send_sticky_clients_to_leader();
-        assert!(sends_to_leader(&draft));
-        let mut reopened = PlanDraft::from_plan(&draft.to_plan().unwrap());
-        assert!(sends_to_leader(&reopened));
-        reopened.set_field_text("disable_leader_stickiness", "true");
-        assert!(!sends_to_leader(&reopened));
-    }
 
     #[test]
     fn durations_have_units() {

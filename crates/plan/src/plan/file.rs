@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
-use super::read_routing::ReadRouting;
+use super::routing::Target;
 use super::sim::SimCluster;
 use crate::protocol::file::{FailureAction, FlowStepSpec, ProtocolFile};
-use crate::protocol::{ForwardedRead, LEADERLESS_PROTOCOLS, SIMULATED_PROTOCOL};
+use crate::protocol::{LEADERLESS_PROTOCOLS, SIMULATED_PROTOCOL};
 
 /// The current version of the plan file format. Each version has only added fields.
 pub const PLAN_FORMAT_VERSION: u32 = 7;
@@ -42,12 +42,15 @@ pub struct PlanFile {
     pub mix: BTreeMap<String, u32>,
     #[serde(default)]
     pub keys: KeyValueConfig,
+    // These four spell the routing. `PlanFile::routing` reads them.
     #[serde(default)]
     pub disable_leader_stickiness: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub send_to_leader: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub read_from: Option<ReadRouting>,
+    pub read_from: Option<Target>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub write_to: Option<Target>,
     #[serde(default)]
     pub subscribers: u32,
     #[serde(default)]
@@ -71,14 +74,6 @@ pub struct PlanFile {
 /// [`PlanFile`] lists them itself: with `#[serde(flatten)]`, an error would lose its field and line.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PlanSwitches {
-    /// Clients keep sending requests to their own node, and follow each redirect, instead of going
-    /// to the leader directly.
-    pub disable_leader_stickiness: bool,
-    /// Leader-sticky clients send everything to the leader that the nodes report, even if no node
-    /// redirects.
-    pub send_to_leader: bool,
-    /// If it is set, writes go to the leader that the nodes report.
-    pub read_from: Option<ReadRouting>,
     /// After the load, read back every key whose write was acknowledged.
     pub verify: bool,
     /// After the load and its verification, delete what the run created. `None` deletes only the
@@ -92,23 +87,12 @@ impl PlanFile {
     }
 
     pub(super) fn from_switches(switches: PlanSwitches) -> PlanFile {
-        let PlanSwitches { disable_leader_stickiness, send_to_leader, read_from, verify, cleanup } =
-            switches;
-        PlanFile {
-            disable_leader_stickiness,
-            send_to_leader,
-            read_from,
-            verify,
-            cleanup,
-            ..PlanFile::default()
-        }
+        let PlanSwitches { verify, cleanup } = switches;
+        PlanFile { verify, cleanup, ..PlanFile::default() }
     }
 
     pub(super) fn switches(&self) -> PlanSwitches {
-        let PlanFile {
-            disable_leader_stickiness, send_to_leader, read_from, verify, cleanup, ..
-        } = *self;
-        PlanSwitches { disable_leader_stickiness, send_to_leader, read_from, verify, cleanup }
+        PlanSwitches { verify: self.verify, cleanup: self.cleanup }
     }
 
     /// Whether all requests of an operation are those of one step of a flow.
@@ -139,22 +123,6 @@ impl PlanFile {
             || self.cluster.custom.as_ref().is_some_and(ProtocolFile::has_teardown)
     }
 
-    /// Whether reads may go to other nodes than writes do.
-    pub fn routes_reads_separately(&self) -> bool {
-        self.read_from.is_some_and(|routing| routing != ReadRouting::Leader)
-    }
-
-    /// The reads of its protocol that may go through the leader.
-    pub fn forwarded_reads(&self) -> Vec<ForwardedRead<'_>> {
-        ForwardedRead::list(&self.cluster.protocol, self.cluster.custom.as_ref())
-    }
-
-    /// The first of them that it routes to other nodes than the leader.
-    pub fn routed_forwarded_read(&self) -> Option<ForwardedRead<'_>> {
-        let mut reads = self.forwarded_reads().into_iter();
-        reads.find(|read| self.routes_reads_separately() && self.sends(read.name))
-    }
-
     /// Whether an operation has a weight, or is a step of a flow that has one.
     pub fn sends(&self, operation: &str) -> bool {
         let has_weight = |name: &str| self.mix.get(name).is_some_and(|weight| *weight > 0);
@@ -162,30 +130,6 @@ impl PlanFile {
         let mut steps = flows.filter(|(name, _)| has_weight(name)).flat_map(|(_, steps)| steps);
         has_weight(operation)
             || steps.any(|step| step.is_enabled() && step.operation() == operation)
-    }
-
-    /// `reads from followers`. `None` without `read_from`.
-    pub fn routing_label(&self) -> Option<&'static str> {
-        Some(self.read_from?.label_for(self.routed_forwarded_read().is_some()))
-    }
-
-    /// Says that its routed reads may not be served where they are sent.
-    pub fn describe_forwarded_read(&self) -> Option<String> {
-        let ForwardedRead { name, local } = self.routed_forwarded_read()?;
-        let advice = local.map(|local| {
-            format!(" For reads that each node serves itself, put “{local}” into the mix instead.")
-        });
-        Some(format!(
-            "“{name}” is no local read, so a follower may forward it to the leader.{}",
-            advice.unwrap_or_default()
-        ))
-    }
-
-    /// Each read that `read_from` has replaced in the default mix, with the local read in its place.
-    pub fn replaced_reads(&self) -> Vec<(&str, &str)> {
-        let reads = self.forwarded_reads().into_iter();
-        let replaced = reads.filter(|read| self.read_from.is_some() && !self.sends(read.name));
-        replaced.filter_map(|read| Some((read.name, read.local?))).collect()
     }
 
     /// Whether the nodes of its protocol report a leader.
@@ -213,6 +157,7 @@ impl Default for PlanFile {
             disable_leader_stickiness: false,
             send_to_leader: false,
             read_from: None,
+            write_to: None,
             subscribers: 0,
             verify: false,
             cleanup: None,

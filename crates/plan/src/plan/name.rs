@@ -1,17 +1,12 @@
 //! Generates descriptive names for unnamed plans.
 
 use super::presets::PRESET_PLAN_NAME;
-use super::read_routing::ReadRouting;
+use super::routing::{Routing, is_routing_label};
 use super::serialization::to_plan_file;
 use super::{LoadStage, Plan, SIM_PRESETS, SimCluster, preset_sim_cluster};
 use crate::protocol::ForwardedRead;
 use crate::protocol::HttpMethod;
 use crate::url_parts::has_scheme;
-
-pub const STICKY: &str = "sticky";
-pub const NOT_STICKY: &str = "not sticky";
-/// In the name of a run, it replaces a routing that needs the leader.
-pub const LEADER_NOT_AMONG_NODES: &str = "leader not among the nodes";
 
 /// The name of a simulation that is not a preset.
 pub const CUSTOM_SCENARIO_NAME: &str = "own simulation";
@@ -32,17 +27,15 @@ pub struct GeneratedNameParts {
     pub scenario: Option<String>,
     /// Number of clients or rate: `50 clients`, `200/s`.
     pub load_label: String,
-    /// Whether leader stickiness is on. `None` if the protocol has no leader.
-    pub sticky: Option<bool>,
-    /// It takes the place of the stickiness.
-    pub routing_label: Option<&'static str>,
+    /// The label of the routing. `None` if clients have no choice.
+    pub routing: Option<String>,
     /// Number of nodes.
     pub nodes: usize,
 }
 
 impl GeneratedNameParts {
     pub fn from_plan(plan: &Plan) -> GeneratedNameParts {
-        let load = &plan.load;
+        let (load, file) = (&plan.load, to_plan_file(plan));
         let open = load.model.is_open();
         let level = match open {
             false => load.total_clients().to_string(),
@@ -52,28 +45,16 @@ impl GeneratedNameParts {
         GeneratedNameParts {
             scenario: plan.cluster.sim.as_ref().map(sim_scenario_name),
             load_label: format_load_label(open, &level, &load.stages),
-            sticky: plan
-                .cluster
-                .protocol
-                .supports_leader_discovery()
-                .then_some(!plan.switches.disable_leader_stickiness),
-            routing_label: plan.routing_label(),
+            routing: file.has_routing().then(|| file.routing_label()),
             nodes: plan.cluster.nodes.len(),
         }
     }
 
     /// The name: `three regions, 50 clients, sticky`, `200/s, not sticky, 3 nodes`.
-    pub fn name_with_stickiness(&self) -> String {
-        self.format_name(true)
-    }
-
-    /// The name. `with_sticky`: whether stickiness is part of it.
-    pub fn format_name(&self, with_sticky: bool) -> String {
+    pub fn name(&self) -> String {
         let mut parts = Vec::from_iter(self.scenario.clone());
         parts.push(self.load_label.clone());
-        if let Some(sticky) = self.sticky.filter(|_| with_sticky) {
-            parts.push(self.routing_label.unwrap_or(stickiness_label(sticky)).into());
-        }
+        parts.extend(self.routing.clone());
         if self.scenario.is_none() {
             parts.push(format!("{} node{}", self.nodes, if self.nodes == 1 { "" } else { "s" }));
         }
@@ -116,7 +97,7 @@ impl Plan {
     /// generated name follows the edits of a plan file.
     pub fn with_generated_name_if_unnamed(mut self) -> Plan {
         if is_default_name(&self.name) || is_generated_name(&self.name) {
-            self.name = GeneratedNameParts::from_plan(&self).name_with_stickiness();
+            self.name = GeneratedNameParts::from_plan(&self).name();
         } else if self.has_name_of_urls() {
             self.name = self.name_from_urls();
         }
@@ -159,32 +140,25 @@ impl Plan {
 
     /// The plan with leader stickiness switched off, or on, and a name that says so.
     #[must_use]
-    pub fn with_stickiness_toggled(mut self) -> Plan {
-        self.switches.disable_leader_stickiness = !self.switches.disable_leader_stickiness;
-        self.switches.send_to_leader &= !self.switches.disable_leader_stickiness;
-        self.switches.read_from = None;
-        let label = stickiness_label(!self.switches.disable_leader_stickiness);
-        self.with_routing_label(label)
+    pub fn with_stickiness_toggled(self) -> Plan {
+        let is_sticky = self.routing.writes().is_leader();
+        self.with_routing(if is_sticky { Routing::HOME } else { Routing::STICKY_NODE })
     }
 
-    /// `reads from followers`. `None` without `read_from`.
-    pub fn routing_label(&self) -> Option<&'static str> {
-        self.switches.read_from.and_then(|_| to_plan_file(self).routing_label())
+    pub fn routing_label(&self) -> String {
+        to_plan_file(self).routing_label()
     }
 
-    /// The plan with this routing, the protocol's local reads, and a name that says so.
+    /// The plan with this routing, the local reads that it asks for, and a name that says so.
     #[must_use]
-    pub fn with_read_routing(mut self, routing: ReadRouting) -> Plan {
-        self.switches.disable_leader_stickiness = false;
-        self.switches.read_from = Some(routing);
-        ForwardedRead::replace_in_mix(&to_plan_file(&self).forwarded_reads(), &mut self.mix);
-        let label = self.routing_label().unwrap_or(routing.label());
-        self.with_routing_label(label)
-    }
-
-    fn with_routing_label(mut self, label: &str) -> Plan {
+    pub fn with_routing(mut self, routing: Routing) -> Plan {
+        if routing.names_reads() {
+            ForwardedRead::replace_in_mix(&to_plan_file(&self).forwarded_reads(), &mut self.mix);
+        }
+        self.routing = routing;
+        let label = &*self.routing_label();
         let mut parts: Vec<&str> = self.name.split(", ").collect();
-        match parts.iter_mut().find(|part| is_stickiness_label(part)) {
+        match parts.iter_mut().find(|part| is_routing_label(part)) {
             Some(part) => *part = label,
             None if self.name.chars().count() < MAX_EXTENDED_NAME_CHARS
                 && !is_default_name(&self.name) =>
@@ -208,20 +182,11 @@ pub fn is_generated_name(name: &str) -> bool {
         |text: &str| is_count(text.trim_start_matches("up to "), &[" client", " clients", "/s"]);
     let is_scenario =
         |text: &str| text == CUSTOM_SCENARIO_NAME || SIM_PRESETS.iter().any(|p| p.name == text);
-    let parts = name.split(", ").filter(|part| !is_stickiness_label(part));
+    let parts = name.split(", ").filter(|part| !is_routing_label(part));
     let [first, second] = Vec::from_iter(parts)[..] else { return false };
     let is_of_real_cluster = is_load(first) && is_count(second, &[" node", " nodes"]);
     let is_of_simulation = is_scenario(first) && is_load(second);
     is_of_real_cluster || is_of_simulation
-}
-
-fn stickiness_label(is_sticky: bool) -> &'static str {
-    if is_sticky { STICKY } else { NOT_STICKY }
-}
-
-pub fn is_stickiness_label(part: &str) -> bool {
-    [STICKY, NOT_STICKY, LEADER_NOT_AMONG_NODES].contains(&part)
-        || ReadRouting::all_labels().any(|label| label == part)
 }
 
 /// Without the routing, which fwit adds to the name of a run.
@@ -229,7 +194,7 @@ pub fn test_name(run_name: &str) -> String {
     let parts = run_name
         .split(", ")
         .enumerate()
-        .filter(|(index, part)| *index == 0 || !is_stickiness_label(part));
+        .filter(|(index, part)| *index == 0 || !is_routing_label(part));
     Vec::from_iter(parts.map(|(_, part)| part)).join(", ")
 }
 
@@ -245,7 +210,7 @@ mod tests {
             plan.clone().with_generated_name_if_unnamed().name,
             "50 clients, sticky, 3 nodes"
         );
-        plan.switches.disable_leader_stickiness = true;
+        plan.routing = Routing::HOME;
         plan.load.clients = 1;
         plan.cluster.nodes.truncate(1);
         assert_eq!(
@@ -290,6 +255,6 @@ mod tests {
         };
         assert_eq!(toggled("50 clients, sticky, 3 nodes").name, "50 clients, not sticky, 3 nodes");
         assert_eq!(toggled("nightly").name, "nightly, not sticky");
-        assert!(toggled("").switches.disable_leader_stickiness);
+        assert_eq!(toggled("").routing, Routing::HOME);
     }
 }

@@ -9,7 +9,7 @@ use super::{
     BaseUrl, ClusterConfig, KeyDistribution, KeyValueConfig, LoadConfig, LoadModel, NodeConfig,
     Plan, SimCluster, preset_sim_cluster,
 };
-use crate::plan::PlanSwitches;
+use crate::plan::{PlanSwitches, Routing};
 use crate::protocol::{
     KeyPool, KeySelection, Operation, OperationKind, Protocol, SIMULATED_PROTOCOL,
     built_in_protocol,
@@ -191,6 +191,7 @@ fn base_plan(preset: PlanPreset, cluster: ClusterConfig) -> Plan {
             value_bytes: 18,
             ..KeyValueConfig::default()
         },
+        routing: Routing::STICKY_NODE,
         switches: PlanSwitches::default(),
         subscribers: 2,
         data: BTreeMap::new(),

@@ -77,7 +77,7 @@ struct FormatHeader {
 }
 
 pub fn to_plan_file(plan: &Plan) -> PlanFile {
-    PlanFile {
+    let mut file = PlanFile {
         format: plan_format_name(),
         version: PLAN_FORMAT_VERSION,
         name: plan.name.clone(),
@@ -94,7 +94,9 @@ pub fn to_plan_file(plan: &Plan) -> PlanFile {
             .then(|| plan.chaos.iter().map(|c| c.text.clone()).collect()),
         thresholds: plan.thresholds.iter().map(|t| t.text.clone()).collect(),
         ..PlanFile::from_switches(plan.switches)
-    }
+    };
+    file.set_routing(&plan.routing);
+    file
 }
 
 fn to_cluster_section(cluster: &ClusterConfig) -> ClusterSection {

@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 use super::name::{GeneratedNameParts, is_generated_name};
 use super::serialization::{PlanFile, parse_plan, parse_unvalidated_plan, to_plan_file};
 use super::spellings::{implied_load_fields, saved_path, written_path};
-use super::{OPEN_MODEL, Plan, PlanFieldKind, ValidationProblem, find_plan_field};
+use super::{OPEN_MODEL, Plan, PlanFieldKind, Routing, ValidationProblem, find_plan_field};
 use crate::json;
 use crate::secret::redact_setting;
 
@@ -89,7 +89,9 @@ impl Setting {
 
     fn parse_value(&self) -> Result<Value, String> {
         let text = self.value.as_str();
-        match find_plan_field(&saved_path(&self.name)).filter(|_| !text.starts_with('[')) {
+        let is_json =
+            |field: &super::PlanField| text.starts_with('[') && field.kind != PlanFieldKind::Target;
+        match find_plan_field(&saved_path(&self.name)).filter(|field| !is_json(field)) {
             Some(_) if self.name == STICKY => parse_switch(text).map(|is_on| (!is_on).into()),
             Some(field) if field.kind == PlanFieldKind::Switch => {
                 parse_switch(text).map(Value::from)
@@ -116,6 +118,12 @@ impl Setting {
             && plan["load"]["stages"].as_array().is_some_and(|stages| !stages.is_empty())
         {
             return Err("the plan's stages decide this. Remove them".into());
+        }
+        if self.is_for(STICKY) && (self.name == STICKY || value == true) {
+            return set_routing(
+                plan,
+                if value == true { &Routing::HOME } else { &Routing::LEADER },
+            );
         }
         if let Some(load) = plan["load"].as_object_mut() {
             self.adjust_related_load_fields(load, path, &value)?;
@@ -163,6 +171,14 @@ impl Setting {
     }
 }
 
+/// Replaces both targets in the JSON of a plan file.
+fn set_routing(plan: &mut Value, routing: &Routing) -> Result<(), String> {
+    // An invalid field is reported once all settings are applied.
+    let mut file: PlanFile = json::from_value(plan).unwrap_or_default();
+    file.set_routing(routing);
+    file.routing_fields().iter().try_for_each(|(path, value)| set_value_at_path(plan, path, value))
+}
+
 pub fn describe_settings(settings: &[Setting]) -> String {
     Vec::from_iter(settings.iter().map(Setting::to_string)).join(", ")
 }
@@ -178,18 +194,7 @@ pub fn change_plan(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
     if settings.is_empty() {
         return Ok(plan.clone());
     }
-    let mut file = to_plan_file(plan);
-    let ends_stickiness =
-        |setting: &Setting| setting.is_for(STICKY) && setting.parse_value() == Ok(true.into());
-    if settings.iter().any(ends_stickiness) {
-        file.read_from = None;
-    }
-    let mut changed = change_and_validate(&file, settings)?;
-    let is_set = |name: &str| settings.iter().any(|setting| setting.name == name);
-    if is_set(STICKY) && !is_set("send_to_leader") {
-        changed.switches.send_to_leader = changed.needs_sending_to_leader();
-    }
-
+    let mut changed = change_and_validate(&to_plan_file(plan), settings)?;
     update_generated_name(plan, &mut changed);
     Ok(changed)
 }
@@ -215,7 +220,7 @@ fn change_and_validate(file: &PlanFile, settings: &[Setting]) -> Result<Plan, St
 /// A plan does not record whether its name was generated. It counts as generated if it has that
 /// form, or if all of its parts are in the name that `plan` would get.
 fn update_generated_name(plan: &Plan, changed: &mut Plan) {
-    let generated_name = |plan: &Plan| GeneratedNameParts::from_plan(plan).name_with_stickiness();
+    let generated_name = |plan: &Plan| GeneratedNameParts::from_plan(plan).name();
     let old_name = generated_name(plan);
     let new_name = generated_name(changed);
     let is_generated = |part: &str| old_name.split(", ").any(|known| known == part);
@@ -268,19 +273,6 @@ mod tests {
     use super::*;
     use crate::plan::spellings::saved_path;
     use crate::plan::{PlanDraft, preset_plan};
-
-    #[test]
-    fn sticky_means_sticky() {
-        for (value, is_sticky) in [("true", true), ("off", false)] {
-            let plan =
-                apply_settings(&preset_plan("quick").unwrap(), &[Setting::new("sticky", value)])
-                    .unwrap();
-            assert_eq!(
-                (!plan.switches.disable_leader_stickiness, plan.switches.send_to_leader),
-                (is_sticky, is_sticky)
-            );
-        }
-    }
 
     #[test]
     fn files_settings_and_the_form_read_durations_and_rates_alike() {

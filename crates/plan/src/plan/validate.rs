@@ -11,7 +11,7 @@ use super::file::{ClusterSection, LoadSection, PlanFile};
 use super::flow_load::{check_setups_of_flows, refuse_unused_shared_load, validate_flow_loads};
 use super::nodes::{validate_nodes, validate_trusted_origins};
 use super::problem::{ProblemCollector, ValidationProblem, redact_problems};
-use super::read_routing::READ_FROM_FIELD;
+use super::routing::validate_routing;
 use super::threshold;
 use super::{
     ArrivalDistribution, BaseUrl, ChaosRule, ClusterConfig, CountLimit, CountUnit,
@@ -55,7 +55,7 @@ fn build_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     let chaos = parse_chaos_rules(file, protocol.as_deref(), &nodes, &mut problems);
 
     let Some(protocol) = protocol else { return Err(problems.into_problems()) };
-    check_routing(file, protocol.supports_leader_discovery(), &mut problems);
+    let routing = validate_routing(file, &nodes, &mut problems);
     problems.finish()?;
 
     let traceparent = file.cluster.traceparent;
@@ -67,6 +67,7 @@ fn build_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
         load,
         mix,
         keys: file.keys,
+        routing,
         switches: file.switches(),
         subscribers: file.subscribers,
         data: file.data.clone(),
@@ -358,7 +359,7 @@ fn validate_mix(
             problems.add(&format!("mix.{name}"), text);
         }
     }
-    if file.read_from.is_some() && weights == protocol.source_file().default_mix() {
+    if file.routing().names_reads() && weights == protocol.source_file().default_mix() {
         ForwardedRead::replace_in_mix(&file.forwarded_reads(), &mut weights);
     }
 
@@ -559,23 +560,6 @@ fn parse_chaos_rules(
         }
     }
     list
-}
-
-fn check_routing(file: &PlanFile, has_leader: bool, problems: &mut ProblemCollector) {
-    let routes_reads = file.read_from.is_some();
-    for (field, is_set) in
-        [("send_to_leader", file.send_to_leader), (READ_FROM_FIELD, routes_reads)]
-    {
-        if is_set && !has_leader {
-            problems.add(field, "nodes of this protocol do not name a leader: leave it out");
-        }
-    }
-    if routes_reads && has_leader && file.disable_leader_stickiness {
-        problems.add(
-            READ_FROM_FIELD,
-            "sends writes to the leader, which “sticky: false” forbids: remove one of them",
-        );
-    }
 }
 
 /// Refuses a mix that would send nothing, or a request that the guard would always withhold.

@@ -485,6 +485,10 @@ impl ProtocolCompiler {
             );
             self.add_problem(&format!("{field_path}.name"), text);
         }
+        if spec.local && spec.confirmed {
+            let text = "a “local” read does not ask the leader: remove one of the two";
+            self.add_problem(&format!("{field_path}.confirmed"), text);
+        }
         self.check_operation_captures(field_path, spec);
         let key = self.compile_key_selection(field_path, spec);
         self.compile_request_and_rules(field_path, spec, key, shared_rules)

@@ -180,6 +180,10 @@ pub struct OperationSpec {
     /// Whether a node answers this read from its own copy of the data.
     #[serde(default, skip_serializing_if = "is_false")]
     pub local: bool,
+    /// Whether a follower serves this read after confirming with the leader that its copy is current.
+    /// A read that is neither `local` nor `confirmed` may be forwarded to the leader.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub confirmed: bool,
     /// Where a successful response has the key's version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version_at: Option<String>,
@@ -243,6 +247,7 @@ impl OperationSpec {
             deleted_by: None,
             cleanup: None,
             local: false,
+            confirmed: false,
             off_by_default: None,
         }
     }

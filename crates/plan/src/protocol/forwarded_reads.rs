@@ -3,7 +3,7 @@
 use super::file::ProtocolFile;
 use super::operation_kind::OperationKind;
 
-/// A read that is not `local`.
+/// A read that is neither `local` nor `confirmed`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ForwardedRead<'a> {
     pub name: &'a str,
@@ -12,10 +12,9 @@ pub struct ForwardedRead<'a> {
 }
 
 /// Those of the built-in protocols. With this list, showing a result compiles no protocol.
-const BUILT_IN: [(&str, &str, Option<&str>); 8] = [
+const BUILT_IN: [(&str, &str, Option<&str>); 7] = [
     ("consul", "get", Some("get_stale")),
     ("consul", "get_consistent", Some("get_stale")),
-    ("etcd", "get", Some("get_serializable")),
     ("nomad", "get", Some("get_stale")),
     ("openraft-kv", "linearizable_read", Some("read")),
     ("rqlite", "get", Some("get_local")),
@@ -31,10 +30,13 @@ impl<'a> ForwardedRead<'a> {
             return own.map(|(_, name, local)| ForwardedRead { name, local }).collect();
         };
         let reads = || file.operations.iter().filter(|spec| spec.kind == OperationKind::Read);
-        let forwarded = reads().filter(|spec| !spec.local && file.has_leader()).map(|spec| {
-            let local = reads().find(|it| it.local && it.pool == spec.pool && it.key == spec.key);
-            ForwardedRead { name: &spec.name, local: local.map(|it| it.name.as_str()) }
-        });
+        let forwarded = reads()
+            .filter(|spec| !spec.local && !spec.confirmed && file.has_leader())
+            .map(|spec| {
+                let local =
+                    reads().find(|it| it.local && it.pool == spec.pool && it.key == spec.key);
+                ForwardedRead { name: &spec.name, local: local.map(|it| it.name.as_str()) }
+            });
         forwarded.collect()
     }
 

@@ -34,7 +34,7 @@ pub(super) fn estimate_homes(file: &mut RunFile) {
     }
     file.estimated.insert(EstimatedValues::Homes);
     let is_one_node = file.clients.windows(2).all(|pair| node_of(&pair[0]) == node_of(&pair[1]));
-    if is_one_node && !file.plan.routes_reads_separately() {
+    if is_one_node && !file.plan.routing().routes_reads() {
         file.homes = collect_by_first_hop(file, |_, _| true);
     }
 }

@@ -1,16 +1,13 @@
 //! Redirects hop by hop: every hop uses its own connection, and is a part of the response time.
 
-use fwit_plan::plan::PlanSwitches;
+use fwit_plan::plan::Routing;
 use fwit_run_file::format::{LatencyBreakdownRecord, LatencyRecord};
 
 use super::*;
 
 /// Without stickiness, every write of a client whose node is not the leader is redirected.
 fn non_sticky_plan() -> Plan {
-    Plan {
-        switches: PlanSwitches { disable_leader_stickiness: true, ..quick_plan().switches },
-        ..quick_plan()
-    }
+    Plan { routing: Routing::HOME, ..quick_plan() }
 }
 
 fn breakdown_total_us(parts: &LatencyBreakdownRecord) -> u64 {
@@ -153,7 +150,7 @@ fn follows_leader_header_without_status_request() {
     let cluster = FakeCluster::new(5.0);
     cluster.state.sends_leader_header.set(true);
     let mut not_sticky = quick_plan();
-    not_sticky.switches.disable_leader_stickiness = true;
+    not_sticky.routing = fwit_plan::plan::Routing::HOME;
     let (_, view) = run_on_fake_cluster(not_sticky, &cluster, None);
     assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
     assert!(view.total.redirected > 100);

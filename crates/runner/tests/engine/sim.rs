@@ -31,7 +31,8 @@ pub fn simulated_plan(sim: SimCluster, sticky: bool, seconds: f64) -> Plan {
     plan.mix = plan.cluster.protocol.source_file().default_mix();
     plan.cluster.nodes = sim.to_plan_nodes();
     plan.cluster.sim = Some(sim);
-    plan.switches.disable_leader_stickiness = !sticky;
+    plan.routing =
+        if sticky { fwit_plan::plan::Routing::STICKY_NODE } else { fwit_plan::plan::Routing::HOME };
     plan.load.duration = Micros::from_secs(seconds);
     plan
 }

@@ -12,7 +12,7 @@ fn names_operation_and_node_of_slow_writes() {
         plan.seed = seed;
         plan.load.duration = Micros::from_secs(20.0);
         // Otherwise all writes go to one node.
-        plan.switches.disable_leader_stickiness = true;
+        plan.routing = fwit_plan::plan::Routing::HOME;
         let (file, view) = run_on_fake_cluster(plan, &cluster, None);
         for request in file.slowest.iter().filter(|r| r.op == "set").take(5) {
             assert!(request.took_us >= 200_000 && request.parts_us[3] >= 200_000, "{request:?}");

@@ -45,7 +45,7 @@ fn final_hang_appears_in_headline_and_percentiles() {
     cluster.state.stall_window.set((Micros::from_secs(18.0), Micros::from_secs(100.0)));
     let mut plan = read_only_plan(20);
     // All nodes are used, so there are more connections than clients.
-    plan.switches.disable_leader_stickiness = true;
+    plan.routing = fwit_plan::plan::Routing::HOME;
     let (_, view) = run_on_fake_cluster(plan, &cluster, None);
     let [problem] = &view.problems[..] else { panic!("{:?}", view.problems) };
     assert_eq!(problem.to_string(), "No request succeeded in the last 8 s of the measured time.");

@@ -1,7 +1,7 @@
 //! The API key is sent only to origins that the plan names or trusts, whichever node leads.
 
 use fwit_analysis::experiment::{self, Experiment, stickiness_experiment};
-use fwit_plan::plan::PlanSwitches;
+use fwit_plan::plan::Routing;
 use fwit_runner::experiment::ExperimentEnvironment;
 use fwit_test_support::erased::{AnyClock, AnyTransport};
 use fwit_test_support::test_run::run_experiment;
@@ -60,7 +60,7 @@ fn untrusted_leader_elected_mid_run_fails_requests_and_warns() {
         let cluster = cluster_with_external_leader(8.0, "");
         cluster.state.omits_leader.set(omits_leader);
         let plan = Plan {
-            switches: PlanSwitches { disable_leader_stickiness: !sticky, ..quick_plan().switches },
+            routing: if sticky { Routing::STICKY_NODE } else { Routing::HOME },
             ..quick_plan()
         };
         let (file, view) = run_with_api_key(plan, &cluster).unwrap();

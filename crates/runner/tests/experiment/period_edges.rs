@@ -50,7 +50,7 @@ fn read_only_plan() -> fwit_plan::plan::Plan {
     let mut plan = preset_plan("quick").unwrap();
     plan.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "get"));
     plan.subscribers = 0;
-    plan.switches.disable_leader_stickiness = true;
+    plan.routing = fwit_plan::plan::Routing::HOME;
     plan
 }
 

@@ -75,7 +75,7 @@ fn a_comparison_pairs_the_local_read_with_the_earlier_one() {
     let mix = json!({ "mix": { "get": 3, "put": 1 } });
     let mut scenario = etcd_scenario(&["n1", "n2", "n3"], &mix);
     let before = build_run_view(&scenario.run(&three_members(200)).unwrap());
-    let routed = scenario.prepare().0.with_read_routing(ReadRouting::Followers);
+    let routed = scenario.prepare().0.with_routing(Routing::from_reads(Target::Followers));
     scenario.plan = json!(serialization::to_plan_file(&routed));
     let after = build_run_view(&scenario.run(&three_members(200)).unwrap());
     assert_eq!(after.op_names(), ["put", "get_serializable"]);

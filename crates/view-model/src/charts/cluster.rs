@@ -6,7 +6,7 @@ use fwit_analysis::run::view::{
 use fwit_chart::cluster::{
     ClusterChart, ClusterHeading, ClusterNode, ClusterScale, NodeReads, NodeRole,
 };
-use fwit_plan::plan::ReadRouting;
+use fwit_plan::plan::Target;
 use fwit_quantities::units::format_three_significant_digits;
 
 use crate::comparison::compared_runs::RunStyle;
@@ -157,17 +157,18 @@ fn reads_at(run: &RunView, node: usize) -> NodeReads {
 /// A client counts at the node that it read from in the end. Clients that read from several nodes
 /// in turn are divided as their reads were. `None` if the file has no clients.
 fn count_clients(run: &RunView) -> Option<Vec<u32>> {
-    let routing = run.file.plan.read_from;
+    let routing = run.file.plan.routing();
     let count_at = |node: &NodeRecord| {
-        let nodes = run.clients.iter().map(|client| match routing {
-            Some(ReadRouting::Home) => &client.home,
+        let nodes = run.clients.iter().map(|client| match routing.reads() {
+            Target::Home if routing.routes_reads() => &client.home,
+            Target::Nodes(names) if let [only] = &names[..] => only,
             _ => client.sticky_or_home_node(),
         });
         nodes.filter(|name| **name == node.name).count() as u32
     };
-    match routing {
+    match routing.reads() {
         _ if run.clients.is_empty() => None,
-        Some(routing) if routing.spreads_reads() => {
+        target if target.spreads_requests() => {
             divide_by_reads(run.clients.len(), &run.reads_by_node, run.file.nodes.len())
         }
         _ => Some(run.file.nodes.iter().map(count_at).collect()),

@@ -2,14 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_analysis::experiment::STICKINESS_PATHS;
 use fwit_analysis::grouping::settings::{
     DifferingSetting, differing_settings, load_generator_name,
 };
 use fwit_analysis::grouping::{Dimension, Grouping};
 use fwit_analysis::run::view::{RunView, UserLabels};
-use fwit_plan::plan::READ_FROM_FIELD;
-use fwit_plan::plan::name::is_stickiness_label;
+use fwit_plan::plan::ROUTING_FIELDS;
+use fwit_plan::plan::routing::is_routing_label;
 use fwit_quantities::sides::Sides;
 use fwit_run_file::text_format::join_sentences;
 
@@ -96,9 +95,9 @@ fn changed_tags(sides: &Sides<ChangedSide>, runs: &[&RunView]) -> Vec<String> {
 /// `runs` are those of both sides.
 fn changed_settings(sides: &Sides<ChangedSide>, runs: &[&RunView]) -> Vec<String> {
     // The names say where the clients go.
-    let names_routing = sides.iter().all(|side| side.name.split(", ").any(is_stickiness_label))
-        && runs.windows(2).any(|pair| pair[0].is_sticky() != pair[1].is_sticky());
-    let is_routing = |field: &str| STICKINESS_PATHS.contains(&field) || field == READ_FROM_FIELD;
+    let names_routing = sides.iter().all(|side| side.name.split(", ").any(is_routing_label))
+        && runs.windows(2).any(|pair| pair[0].routing_label() != pair[1].routing_label());
+    let is_routing = |field: &str| ROUTING_FIELDS.contains(&field);
     let is_implied = |setting: &DifferingSetting| {
         names_routing && setting.field.as_deref().is_some_and(is_routing)
     };

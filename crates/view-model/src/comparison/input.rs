@@ -60,7 +60,7 @@ impl<'a> HeadlineInput<'a> {
     pub(crate) fn added_routing(self) -> Option<usize> {
         let [row] = &self.table.grouping.rows[..] else { return None };
         let routes_reads =
-            |group| self.runs_of(0, group).any(|run| run.file.plan.routes_reads_separately());
+            |group| self.runs_of(0, group).any(|run| run.file.plan.routing().routes_reads());
         (0..row.runs.len()).map(routes_reads).eq([false, false, true]).then(|| row.runs.len() - 1)
     }
 }

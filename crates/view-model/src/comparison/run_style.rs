@@ -5,7 +5,7 @@ use fwit_analysis::run::view::RunView;
 use fwit_chart::color::{ColorName, SERIES_COLOR_COUNT};
 use fwit_chart::readout::LegendSymbol;
 use fwit_chart::scene::{DashPattern, MarkerShape};
-use fwit_plan::plan::name::{NOT_STICKY, STICKY};
+use fwit_plan::plan::routing::{NOT_STICKY, STICKY};
 
 /// The names of the colours, for users who can't see them.
 pub const COLOR_NAMES: [&str; SERIES_COLOR_COUNT] = [

@@ -416,7 +416,7 @@ fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec<String> {
 /// Without the file and the stickiness, which the names of the runs already have.
 fn facts_of_run(run: &RunView) -> Vec<Fact> {
     let mut facts = context_facts(run);
-    facts.retain(|fact| !matches!(fact.kind, FactKind::SourceFile | FactKind::Stickiness));
+    facts.retain(|fact| !matches!(fact.kind, FactKind::SourceFile | FactKind::Routing));
     facts
 }
 

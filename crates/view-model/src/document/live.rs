@@ -139,7 +139,7 @@ fn planned_facts(input: LiveInput) -> Vec<String> {
         // The names of two runs say only how they differ.
         run if input.baseline.is_some() || input.next.is_some() => {
             let facts = context_facts(&run).into_iter();
-            facts.filter(|fact| fact.kind != FactKind::Stickiness).map(|fact| fact.text).collect()
+            facts.filter(|fact| fact.kind != FactKind::Routing).map(|fact| fact.text).collect()
         }
         run => facts_beside_name(&run),
     }

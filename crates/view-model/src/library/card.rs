@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use fwit_analysis::judgement::series::RunFigures;
 use fwit_analysis::run::settings::stable_hash;
 use fwit_analysis::run::view::{ErrorCount, MissingFailures, RunEndReason};
-use fwit_plan::plan::ReadRouting;
 use fwit_plan::plan::name::test_name;
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_quantities::statistic::Statistic;
@@ -15,7 +14,7 @@ use fwit_run_file::membership::{SweepMembership, TestMembership};
 use serde::{Deserialize, Serialize};
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
-pub const CARD_VERSION: u32 = 18;
+pub const CARD_VERSION: u32 = 19;
 
 /// The [`LibraryCard::setting`] that matches no other, such as that of an experiment.
 pub(super) const UNKNOWN_SETTINGS: u64 = 0;
@@ -59,15 +58,9 @@ pub struct LibraryCard {
     pub clients: u32,
     /// Number of the plan's nodes.
     pub nodes: u32,
-    /// Whether leader stickiness was on.
-    pub sticky: bool,
+    /// The label of its routing. Empty if its clients had no choice, or no leader to stick to.
     #[serde(default)]
-    pub read_from: Option<ReadRouting>,
-    #[serde(default)]
-    pub has_forwarded_reads: bool,
-    /// Whether the protocol or the nodes have no leader, so stickiness has no meaning.
-    #[serde(default)]
-    pub is_leaderless: bool,
+    pub routing: String,
     /// Whether the run was simulated: no requests were sent.
     pub simulated: bool,
     /// Successful requests per second.

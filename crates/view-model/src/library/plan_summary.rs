@@ -19,16 +19,10 @@ pub fn card_plan_summary(card: &LibraryCard) -> String {
             clients => format!("{clients} clients, {duration}"),
         };
     }
-    let sticky = match card.sticky {
-        _ if card.is_leaderless => "",
-        _ if let Some(routing) = card.read_from => {
-            &format!(", {}", routing.label_for(card.has_forwarded_reads))
-        }
-        true => ", sticky",
-        false => ", not sticky",
-    };
+    let routing =
+        if card.routing.is_empty() { String::new() } else { format!(", {}", card.routing) };
     let nodes = if card.nodes == 1 { "node" } else { "nodes" };
-    format!("{} clients, {} {nodes}, {duration}{sticky}", card.clients, card.nodes)
+    format!("{} clients, {} {nodes}, {duration}{routing}", card.clients, card.nodes)
 }
 
 #[cfg(test)]

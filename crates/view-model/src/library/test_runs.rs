@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_analysis::judgement::series::judge_steps;
 use fwit_analysis::run::view::Measure;
-use fwit_plan::plan::name::is_stickiness_label;
+use fwit_plan::plan::routing::is_routing_label;
 use fwit_run_file::membership::TestMembership;
 
 use super::card::{LibraryCard, LibraryCardKind};
@@ -81,7 +81,7 @@ pub fn label_in_test(run: &LibraryCard, name_of_test: &str) -> String {
         return run.name.clone();
     }
     let is_own = |part: &&str| {
-        is_stickiness_label(part) || name_of_test.split(", ").all(|known| known != *part)
+        is_routing_label(part) || name_of_test.split(", ").all(|known| known != *part)
     };
     let label = format!("Run {}", run.test.number);
     run.name.split(", ").filter(is_own).fold(label, |label, part| label + ", " + part)

@@ -3,17 +3,14 @@
 use fwit_plan::plan::fields::{NO_CHOICE, field_label};
 use fwit_plan::plan::name::{self, GeneratedNameParts};
 use fwit_plan::plan::{
-    NodeConfig, NodeDraft, PlanDraft, PlanFieldKind, READ_FROM_FIELD, ReadRouting, SIM_PRESETS,
-    ValidationProblem, default_nodes, preset_mix_for_protocol, preset_sim_cluster,
-    sim_cluster_to_json, sim_node_index, stages,
+    NodeConfig, NodeDraft, PlanDraft, PlanFieldKind, SIM_PRESETS, ValidationProblem, default_nodes,
+    preset_mix_for_protocol, preset_sim_cluster, sim_cluster_to_json, sim_node_index, stages,
 };
 use fwit_plan::protocol::file::ProtocolFile;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, LEADERLESS_PROTOCOLS};
 use fwit_quantities::units::capitalize;
 
 pub use super::host::is_loopback_host;
-
-pub const DISABLE_STICKINESS_FIELD: &str = "disable_leader_stickiness";
 
 /// Sorts problems in the order of the form's fields.
 pub fn sort_problems_in_form_order(problems: &mut [ValidationProblem]) {
@@ -159,16 +156,14 @@ pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
         new.custom.clone_from(&draft.custom);
         new.adapt_to_new_protocol();
         new.data.clone_from(&draft.data);
-        if draft.sends_sticky_clients_to_leader() {
-            new.send_sticky_clients_to_leader();
-        }
         new.set_field_text("cleanup", draft.field_text("cleanup").unwrap_or_default());
         if preset.keys.preload {
             apply_preset_mix(&mut new, preset_name)?;
         }
     }
-    for field in [DISABLE_STICKINESS_FIELD, READ_FROM_FIELD] {
-        new.set_field_text(field, draft.field_text(field).unwrap_or_default());
+    // The routing of a simulated example is part of it.
+    if new.routing.is_stickiness() {
+        new.routing = draft.routing.clone();
     }
     if name::is_default_name(&new.name) {
         new.name = automatic_plan_name(&new);
@@ -176,7 +171,7 @@ pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
     Some(new)
 }
 
-/// Whether a draft equals the preset, apart from nodes, stickiness and name.
+/// Whether a draft equals the preset, apart from nodes, routing and name.
 pub fn matches_preset(draft: &PlanDraft, preset_name: &str) -> bool {
     apply_preset(draft, preset_name).is_some_and(|mut preset| {
         preset.name.clone_from(&draft.name);
@@ -225,15 +220,13 @@ pub fn automatic_plan_name(draft: &PlanDraft) -> String {
     let stages = stages::parse_stages(&draft.stages).unwrap_or_default();
     let scenario =
         || simulated_cluster_preset_name(draft).unwrap_or(name::CUSTOM_SCENARIO_NAME).to_string();
-    let routing = draft.field_text(READ_FROM_FIELD).and_then(|name| ReadRouting::from_name(&name));
     let parts = GeneratedNameParts {
         scenario: draft.is_simulated().then(scenario),
         load_label: name::format_load_label(draft.is_open_model(), level.trim(), &stages),
-        sticky: has_leader(draft).then(|| !draft.is_switch_on(DISABLE_STICKINESS_FIELD)),
-        routing_label: routing.map(ReadRouting::label),
+        routing: draft.routing_label(),
         nodes: draft.nodes.iter().filter(|n| !n.url.trim().is_empty()).count(),
     };
-    parts.name_with_stickiness()
+    parts.name()
 }
 
 /// Changes a draft. An automatic name follows, unless the change is one of the name.
@@ -311,7 +304,7 @@ mod tests {
     fn edits_update_automatic_name_but_not_custom_name() {
         let mut draft = quick_preset_draft();
         edit_draft_updating_name(&mut draft, |d| {
-            d.set_field_text(DISABLE_STICKINESS_FIELD, "true");
+            d.routing = fwit_plan::plan::Routing::HOME;
         });
         assert_eq!(draft.name, "50 clients, not sticky, 3 nodes");
         draft = apply_preset(&draft, "busy leader").unwrap();
@@ -341,11 +334,11 @@ mod tests {
             &[(String::new(), "http://a:1".into()), ("x".into(), "http://b:1".into())],
         );
         assert_eq!(draft.nodes.iter().map(|n| n.name.as_str()).collect::<Vec<_>>(), ["n1", "x"]);
-        draft.set_field_text(DISABLE_STICKINESS_FIELD, "true");
+        draft.routing = fwit_plan::plan::Routing::HOME;
         assert!(matches_preset(&draft, "quick") && !matches_preset(&draft, "fwit-t"));
         let long = apply_preset(&draft, "fwit-t").unwrap();
         assert_eq!(long.nodes, draft.nodes);
-        assert!(long.is_switch_on(DISABLE_STICKINESS_FIELD) && matches_preset(&long, "fwit-t"));
+        assert!(long.routing.stays_home() && matches_preset(&long, "fwit-t"));
         assert!(apply_preset(&draft, "none").is_none());
     }
 

@@ -115,10 +115,7 @@ mod tests {
     fn it_begins_with_the_cluster_of_the_preset() {
         let [not_sticky, sticky] = ExampleSettings::default().plans().unwrap();
         assert_eq!(sticky.cluster, preset_plan(PRESET).unwrap().cluster);
-        assert!(
-            not_sticky.switches.disable_leader_stickiness
-                && !sticky.switches.disable_leader_stickiness
-        );
+        assert!(not_sticky.routing.stays_home() && !sticky.routing.stays_home());
     }
 
     #[test]

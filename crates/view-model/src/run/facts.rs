@@ -4,7 +4,6 @@ use fwit_analysis::run::memory_growth::{MemoryGrowth, find_memory_growth};
 use fwit_analysis::run::stages::measured_level_range;
 use fwit_analysis::run::view::{RunEndReason, RunView, ServerMetrics};
 use fwit_plan::plan::FlowLoadEntry;
-use fwit_plan::plan::name::LEADER_NOT_AMONG_NODES;
 use fwit_quantities::units::{Micros, format_planned_duration, format_three_significant_digits};
 use fwit_run_file::connection_settings::{CONNECTION_SETTINGS, ConnectionSetting};
 use fwit_run_file::health::{BROWSER_STALL_FACT, CALIBRATION_FACT, HEARTBEAT_LAG_FACT};
@@ -19,7 +18,7 @@ pub(crate) enum FactKind {
     Tool,
     SourceFile,
     SingleNode,
-    Stickiness,
+    Routing,
     Other,
 }
 
@@ -36,11 +35,6 @@ impl Fact {
 
     pub fn other(text: impl Into<String>) -> Fact {
         Fact::new(FactKind::Other, text)
-    }
-
-    /// As a generated name spells it: `sticky` for `leader-sticky`.
-    pub fn text_in_names(&self) -> &str {
-        self.text.trim_start_matches("leader-")
     }
 }
 
@@ -60,13 +54,8 @@ pub(crate) fn run_setup_facts(run: &RunView) -> Vec<Fact> {
     let kind = if nodes == 1 { FactKind::SingleNode } else { FactKind::Other };
     facts.push(Fact::new(kind, format_count_with_noun(nodes as u64, "node")));
     facts.push(Fact::other(format_planned_duration(Micros::from_secs(run.file.window.measured_s))));
-    if run.file.plan.has_leader() {
-        let text = if run.is_sticky() { "leader-sticky" } else { "not sticky" };
-        let text = match run.lacks_leader_to_stick_to() {
-            true => LEADER_NOT_AMONG_NODES,
-            false => run.file.plan.routing_label().unwrap_or(text),
-        };
-        facts.push(Fact::new(FactKind::Stickiness, text));
+    if run.file.plan.has_routing() {
+        facts.push(Fact::new(FactKind::Routing, run.routing_label()));
     }
     if run.is_simulated() {
         facts.push(Fact::other("simulated"));
@@ -240,6 +229,7 @@ mod tests {
         let t_s: Vec<f64> = (0..40).map(f64::from).map(|i| 2.0 * i).collect();
         let n = t_s.len();
         let node = NodeMetricSeries {
+            metrics: Vec::new(),
             node: "n2".into(),
             cpu: vec![None; n],
             memory_bytes: t_s.iter().map(|t| Some(1e8 + 1e5 * t)).collect(),

@@ -178,7 +178,7 @@ fn rank_by_speed(run: &RunView, delay: ClientDelay) -> RankedRun<'_> {
         LatencyExplanation::find(run).filter(|_| slow_node.is_none() && shift.is_none());
     let has_distant_leader = explanation.as_ref().is_some_and(has_nearer_nodes)
         && run.is_sticky()
-        && !run.file.plan.routes_reads_separately();
+        && !run.file.plan.routing().routes_reads();
     let cause = slow_node
         .or_else(|| passes::find_slowest_step(run))
         .or(explanation.map(RunFinding::Latency));

@@ -2,7 +2,7 @@
 
 use fwit_analysis::checks::{CheckKind, planned_checks};
 use fwit_analysis::run::view::{OperationKind, RunView};
-use fwit_plan::plan::{Plan, ReadRouting};
+use fwit_plan::plan::{Plan, Routing, Target};
 
 use super::browser::plans_of;
 use super::stickiness::has_known_leader;
@@ -15,7 +15,7 @@ pub fn plan_with_reads_from_followers(runs: &[&RunView]) -> Option<Plan> {
         let file = &run.file;
         has_known_leader(run)
             && file.nodes.len() > 1
-            && file.plan.read_from.is_none()
+            && file.plan.routing().is_stickiness()
             && file.capacity.is_none()
             && run.summary_of_kind(OperationKind::Read).is_some()
     };
@@ -24,7 +24,7 @@ pub fn plan_with_reads_from_followers(runs: &[&RunView]) -> Option<Plan> {
     }
     let sticky = if first.is_sticky() { first } else { second };
     Some(checking_stale_reads(
-        plans_of(&[sticky])?.pop()?.with_read_routing(ReadRouting::Followers),
+        plans_of(&[sticky])?.pop()?.with_routing(Routing::from_reads(Target::Followers)),
     ))
 }
 
@@ -61,7 +61,7 @@ impl StaleReads {
 
     /// Of those repeats that route their reads separately.
     pub fn count_routed<'a>(runs: impl IntoIterator<Item = &'a RunView>) -> Option<StaleReads> {
-        StaleReads::count(runs.into_iter().filter(|run| run.file.plan.routes_reads_separately()))
+        StaleReads::count(runs.into_iter().filter(|run| run.file.plan.routing().routes_reads()))
     }
 
     /// `1.20 % of 752`.
@@ -89,7 +89,7 @@ pub(crate) fn proves_fresh_reads(run: &RunView) -> bool {
 
 /// Whether a run routes its reads, and every run proves that its reads were fresh.
 pub(crate) fn has_only_fresh_routed_reads(runs: &[&RunView]) -> bool {
-    runs.iter().any(|run| run.file.plan.routes_reads_separately())
+    runs.iter().any(|run| run.file.plan.routing().routes_reads())
         && runs.iter().all(|run| proves_fresh_reads(run))
 }
 

@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::view::{OperationKind, RunView};
 use fwit_plan::plan::FollowerReadMode;
-use fwit_plan::plan::ReadRouting;
+use fwit_plan::plan::Routing;
 use fwit_plan::plan::serialization::PlanFile;
 
 use super::nodes::may_forward;
@@ -10,11 +10,9 @@ use super::stickiness::{has_known_leader, is_often_redirected};
 
 /// Whether the plans differ in where clients send their requests.
 pub fn differ_in_routing(runs: &[&RunView]) -> bool {
-    let routing_of = |run: &RunView| {
-        (run.is_sticky(), run.is_sticky() && run.file.plan.send_to_leader, run.file.plan.read_from)
-    };
-    runs.iter().all(|run| run.file.source.is_none() && has_known_leader(run))
-        && runs.windows(2).any(|pair| routing_of(pair[0]) != routing_of(pair[1]))
+    let has_nodes = |run: &RunView| has_known_leader(run) || !run.file.plan.has_leader();
+    runs.iter().all(|run| run.file.source.is_none() && has_nodes(run))
+        && runs.windows(2).any(|pair| pair[0].file.plan.routing() != pair[1].file.plan.routing())
 }
 
 /// The kinds of requests that followers hand over to the leader.
@@ -76,13 +74,10 @@ pub(crate) fn leader_cpu_cores(run: &RunView) -> Option<f64> {
 }
 
 /// Where each client of a run sends its requests.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) enum ClientRouting {
     MissingLeader,
-    /// Writes go to the leader.
-    ReadsFromFollowers,
-    ReadsFromHome,
-    ReadsFromNearest,
+    Targets(Routing),
     Sticky,
     /// Only writes are redirected to the leader.
     RedirectedWrites,
@@ -90,20 +85,20 @@ pub(crate) enum ClientRouting {
 }
 
 impl ClientRouting {
-    /// `None` unless the run's nodes have a leader.
+    /// `None` if its clients have no choice.
     pub fn find(run: &RunView) -> Option<ClientRouting> {
         let plan = &run.file.plan;
         if run.lacks_leader_to_stick_to() {
             return Some(ClientRouting::MissingLeader);
         }
-        if run.file.nodes.len() < 2 || !plan.has_leader() {
+        if run.file.nodes.len() < 2 || !plan.has_routing() {
             return None;
         }
-        Some(match plan.read_from {
-            Some(ReadRouting::Followers) => ClientRouting::ReadsFromFollowers,
-            Some(ReadRouting::Home) => ClientRouting::ReadsFromHome,
-            Some(ReadRouting::Nearest) => ClientRouting::ReadsFromNearest,
-            _ if run.is_sticky() => ClientRouting::Sticky,
+        Some(match plan.routing() {
+            routing if routing.reads().is_leader() && routing.writes().is_leader() => {
+                ClientRouting::Sticky
+            }
+            routing if !routing.stays_home() => ClientRouting::Targets(routing),
             _ if NodeHandOvers::find(run).redirected == [OperationKind::Write] => {
                 ClientRouting::RedirectedWrites
             }

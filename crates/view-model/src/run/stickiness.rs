@@ -3,7 +3,7 @@
 use fwit_analysis::run::client_groups::{ClientGroups, Requests};
 use fwit_analysis::run::latency_groups::view::LatencyGroup;
 use fwit_analysis::run::view::{OperationKind, RunView, VirtualClientView};
-use fwit_plan::plan::Plan;
+use fwit_plan::plan::{Plan, Routing, Target};
 use fwit_quantities::units::Micros;
 
 use crate::filter_names::OPERATION_KINDS;
@@ -23,9 +23,8 @@ pub(crate) fn nothing_redirects(run: &RunView) -> bool {
         && run.total.redirected == 0
         && !run.clients.is_empty()
         && run.by_node.iter().filter(|row| row.successes() > 0).count() > 1;
-    let has_sent_to_leader = (file.plan.send_to_leader || file.plan.read_from.is_some())
-        && run.is_sticky()
-        && has_known_leader(run);
+    let has_sent_to_leader =
+        *file.plan.routing().writes() == Target::Leader && has_known_leader(run);
     if !has_no_redirects || has_sent_to_leader {
         return false;
     }
@@ -54,9 +53,9 @@ impl StickinessProblem {
         let plan = &run.file.plan;
         if run.lacks_leader_to_stick_to() {
             Some(StickinessProblem::MissingLeader)
-        } else if plan.routes_reads_separately() && is_often_redirected(run, OperationKind::Read) {
+        } else if plan.routing().routes_reads() && is_often_redirected(run, OperationKind::Read) {
             Some(StickinessProblem::RedirectedReads)
-        } else if plan.read_from.is_some() {
+        } else if !plan.routing().is_stickiness() {
             plan.routed_forwarded_read().map(|_| StickinessProblem::ForwardedRead)
         } else {
             (run.is_sticky() && nothing_redirects(run)).then(|| {
@@ -208,7 +207,7 @@ impl<'a> Place<'a> {
 
 /// Whether a redirect takes all further requests of a client to the leader.
 pub(crate) fn clients_leave_home(run: &RunView) -> bool {
-    run.is_sticky() && run.file.plan.read_from.is_none()
+    run.is_sticky() && run.file.plan.routing().is_stickiness()
 }
 
 pub(crate) fn is_often_redirected(run: &RunView, kind: OperationKind) -> bool {
@@ -256,14 +255,12 @@ pub fn opposite_stickiness(run: &RunView, plan: Plan) -> Option<(&'static str, P
         return None;
     }
     if !run.is_sticky() {
-        return Some((toggle_label, sending_to_leader(plan.with_stickiness_toggled())));
+        return Some((toggle_label, plan.with_routing(Routing::LEADER)));
     }
     let name =
         String::from_iter(plan.name.chars().take(MAX_KEPT_NAME_CHARS)) + ", all on the leader";
-    Some(("Run again with all clients on the leader", sending_to_leader(Plan { name, ..plan })))
-}
-
-fn sending_to_leader(mut plan: Plan) -> Plan {
-    plan.switches.send_to_leader = true;
-    plan
+    Some((
+        "Run again with all clients on the leader",
+        Plan { name, routing: Routing::LEADER, ..plan },
+    ))
 }

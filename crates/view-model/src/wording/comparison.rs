@@ -11,7 +11,7 @@ use fwit_analysis::judgement::{
     ValueLimit,
 };
 use fwit_analysis::run::client_groups::format_medians_ms;
-use fwit_plan::plan::ReadRouting;
+use fwit_plan::plan::routing::is_routing_label;
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
@@ -481,9 +481,11 @@ fn describe_list(reason: Option<ListReason>, count: usize) -> String {
     format!("These {count} runs {reason}, so they are listed and not ranked.")
 }
 
-/// The name of a routing begins with “reads”.
+/// The label of a routing may be a plural, such as “reads from followers”.
 fn is_or_are(name: &str) -> &'static str {
-    if ReadRouting::all_labels().any(|reads| reads == name) { "are" } else { "is" }
+    let is_plural =
+        name.split(' ').take(2).any(|word| ["reads", "writes", "nodes"].contains(&word));
+    if is_plural && is_routing_label(name) { "are" } else { "is" }
 }
 
 fn of_all_clients(metric: &Metric) -> Metric {

@@ -7,6 +7,7 @@ use crate::findings::live::{LiveFigures, LiveFinding, LiveState};
 use crate::number_format::{format_count_with_noun, format_ms, format_percent};
 use crate::run::capacity::capacity_search_progress_message;
 use crate::run::routing::ClientRouting;
+use fwit_plan::plan::Target;
 
 pub(super) fn describe(finding: &LiveFinding) -> String {
     match finding {
@@ -18,7 +19,7 @@ pub(super) fn describe(finding: &LiveFinding) -> String {
             let requests = format_count_with_noun(*count, "request");
             format!("{requests} failed so far, most often with {}.", error.text_and_node())
         }
-        LiveFinding::Routing(routing) => describe_routing(*routing),
+        LiveFinding::Routing(routing) => describe_routing(routing),
         LiveFinding::PreviousRun(figures) => {
             format!("In the previous run, {}.", describe_figures(figures, "took"))
         }
@@ -72,13 +73,16 @@ pub(crate) fn format_medians(medians_us: &[f64]) -> String {
     }
 }
 
-fn describe_routing(routing: ClientRouting) -> String {
-    let reads_to = |nodes| format!("sends its writes to the leader, and its reads to {nodes}");
+fn describe_routing(routing: &ClientRouting) -> String {
     let course = match routing {
         ClientRouting::MissingLeader => return MISSING_LEADER_NOTE.into(),
-        ClientRouting::ReadsFromFollowers => reads_to("the followers in turn"),
-        ClientRouting::ReadsFromHome => reads_to("its own node"),
-        ClientRouting::ReadsFromNearest => reads_to("the nearest nodes"),
+        ClientRouting::Targets(routing) => {
+            let [writes, reads] = [routing.writes(), routing.reads()].map(|target| match target {
+                Target::Home => "its own node".into(),
+                _ => target.describe(),
+            });
+            format!("sends its writes to {writes}, and its reads to {reads}")
+        }
         ClientRouting::Sticky => {
             "sticks to the leader, and sends it both its writes and its reads".into()
         }

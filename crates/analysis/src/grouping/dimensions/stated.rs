@@ -2,20 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use fwit_plan::plan::READ_FROM_FIELD;
+use fwit_plan::plan::ROUTING_FIELDS;
 use fwit_plan::plan::fields::format_field_value;
 use fwit_plan::plan::settings::short_name_of_path;
 use fwit_run_file::text_format::format_count_with_noun;
 
 use super::{
-    CLIENTS, Dimension, DimensionKind, MISSING, PATH, RATE, SEND_TO_LEADER, STICKINESS, SWEEP,
-    TOOL, URL, joint_levels,
+    CLIENTS, Dimension, DimensionKind, MISSING, PATH, RATE, SWEEP, TOOL, URL, joint_levels,
 };
-use crate::grouping::MAX_NAME_CHARS;
 use crate::grouping::settings::{
     DifferingSetting, TEST_SETTING, is_generated_field, load_generator_name, tool_setting,
     tool_setting_names,
 };
+use crate::grouping::{MAX_NAME_CHARS, ROUTING_DIMENSION};
 use crate::run::compare::{PlanDifference, diff_run_plans};
 use crate::run::view::RunView;
 
@@ -106,30 +105,42 @@ pub(super) fn plan_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
     });
     differences.sort_by_key(|difference| difference.field.starts_with("cluster."));
     let mut dimensions = differences.iter().map(|it| plan_dimension(runs, it)).collect();
-    join_routings(&mut dimensions);
+    join_routings(runs, &mut dimensions);
     dimensions
 }
 
-/// Only sticky clients route their reads, so if both settings differ, they are one choice.
-fn join_routings(dimensions: &mut Vec<Dimension>) {
-    let named = |name: &str| dimensions.iter().position(|known| known.name == name);
-    let Some((stickiness, reads)) = named(STICKINESS).zip(named(READ_FROM_FIELD)) else { return };
-    let (own, reads) = (&dimensions[stickiness], &dimensions[reads]);
-    let source_of = |run: usize| if reads.values[run] == MISSING { own } else { reads };
-    let runs = 0..own.values.len();
-    let values = runs.clone().map(|run| source_of(run).values[run].clone()).collect();
-    let joined = Dimension {
-        phrases: runs.map(|run| source_of(run).phrases[run].clone()).collect(),
-        aliases: vec![READ_FROM_FIELD.into()],
-        ..Dimension::new(own.kind, STICKINESS, values)
+/// Whether a dimension with this name is that of the routing.
+pub(super) fn is_of_routing(name: &str) -> bool {
+    ROUTING_FIELDS.into_iter().any(|field| short_name_of_path(field) == name)
+}
+
+/// The fields that spell the routing are one choice. It has the name and the values of the first
+/// field that tells all routings apart. If none does, its values are the routings' labels.
+fn join_routings(runs: &[&RunView], dimensions: &mut Vec<Dimension>) {
+    let Some(place) = dimensions.iter().position(|it| is_of_routing(&it.name)) else { return };
+    let mut fields = Vec::from_iter(dimensions.extract_if(.., |it| is_of_routing(&it.name)));
+    fields.sort_by_key(|it| {
+        ROUTING_FIELDS.map(short_name_of_path).iter().position(|name| *name == it.name)
+    });
+    let levels = joint_levels(&fields, runs.len());
+    let labelled = || {
+        let label =
+            |run: &RunView| run.file.source.is_none().then(|| run.file.plan.routing_label());
+        Some(stated_by(runs, DimensionKind::Setting, &fields[0].name, &label))
+            .filter(|labelled| labelled.levels == levels)
     };
+    let Some(mut joined) = fields.iter().find(|it| it.levels == levels).cloned().or_else(labelled)
+    else {
+        dimensions.splice(place..place, fields);
+        return;
+    };
+    let others = fields.into_iter().map(|field| field.name).filter(|name| *name != joined.name);
+    joined.aliases = others.chain([ROUTING_DIMENSION.into()]).collect();
+    dimensions.insert(place, joined);
     // A routing may replace the reads in the mix by local ones.
-    let is_part = |other: &Dimension| {
-        let may_follow = other.name == SEND_TO_LEADER || other.name.starts_with("mix.");
-        may_follow && other.levels != joined.levels && other.is_determined_by(&joined.levels)
-    };
-    dimensions[stickiness] = joined.clone();
-    dimensions.retain(|other| other.name != READ_FROM_FIELD && !is_part(other));
+    dimensions.retain(|it| {
+        !(it.name.starts_with("mix.") && it.levels != levels && it.is_determined_by(&levels))
+    });
 }
 
 /// `difference` has values only for those `runs` that are not imported.

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use fwit_plan::plan::ReadRouting;
 use fwit_run_file::format::{
     HomeRecord, OperationSecondStats, PerSecondRecord, RunFile, SeriesResolution,
 };
@@ -125,7 +124,7 @@ pub(super) fn coarsen_homes(run: &mut RunFile, step: u16, options: &LinkOptions)
         _ => has_unlike_operations(&exact, kind),
     };
     let named_kinds = Vec::from_iter(DIVIDING_KINDS.into_iter().filter(|kind| keeps_names(*kind)));
-    let may_have_peaks = run.plan.read_from.is_some_and(ReadRouting::spreads_reads);
+    let may_have_peaks = run.plan.routing().reads().spreads_requests();
     for home in &mut run.homes {
         for mut latency in std::mem::take(&mut home.latency) {
             if !options.selection.ops.contains(&latency.op) && !named_kinds.contains(&latency.kind)

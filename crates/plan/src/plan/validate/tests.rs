@@ -189,7 +189,7 @@ plan.seed = seed;
             plan.mix.iter_mut().zip(&weights).for_each(|(m, w)| m.1 = *w);
             plan.mix[0].1 += 1;
             plan.keys = KeyValueConfig { space, first: known, known, value_bytes, ..plan.keys };
-plan.switches.disable_leader_stickiness = !sticky;
+plan.routing = if sticky { crate::plan::Routing::STICKY_NODE } else { crate::plan::Routing::HOME };
 plan.switches.verify = verify;
 plan.subscribers = subscribers;
             prop_assert_eq!(serialization::parse_plan(&serialization::plan_to_json(&plan)), Ok(plan.clone()));

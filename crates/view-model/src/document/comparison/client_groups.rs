@@ -92,7 +92,11 @@ pub(super) fn split_by_clients(compared: &Compared, whole: &Metric) -> Vec<Metri
 /// `None` unless a run routes its reads.
 pub(super) fn stale_reads_row(compared: &Compared, heading: &str) -> Option<Vec<TableCell>> {
     let whole_runs = compared.input.whole_runs;
-    if !whole_runs.iter().any(|run| run.file.plan.routes_reads_separately()) {
+    let routes_reads = |run: &&RunView| {
+        let routing = run.file.plan.routing();
+        routing.names_reads() && routing.routes_reads() && run.file.plan.has_leader()
+    };
+    if !whole_runs.iter().any(routes_reads) {
         return None;
     }
     let mut cells = vec![heading.into()];

@@ -521,6 +521,6 @@ fn only_host(run: &RunView) -> Option<String> {
 
 /// Without those that the name states, since generated names consist of facts.
 pub(in crate::document) fn facts_beside_name(run: &RunView) -> Vec<String> {
-    let is_new = |fact: &Fact| !is_part_of_name(fact.text_in_names(), &run.file.name);
+    let is_new = |fact: &Fact| !is_part_of_name(&fact.text, &run.file.name);
     context_facts(run).into_iter().filter(is_new).map(|fact| fact.text).collect()
 }
