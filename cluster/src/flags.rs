@@ -189,6 +189,13 @@ pub struct ClusterFlags {
     /// Time that a follower needs for a redirect, in milliseconds.
     #[arg(long, default_value = "0", value_parser = parse_millis)]
     pub redirect_ms: f64,
+    /// How long each node stalls at the end of every period, in milliseconds: `0,0,800`. It then starts
+    /// no request of a client, but keeps replicating.
+    #[arg(long, value_delimiter = ',', value_parser = parse_millis)]
+    pub stall_ms: Vec<f64>,
+    /// The period of the stalls, in milliseconds.
+    #[arg(long, default_value = "4000", value_parser = parse_millis)]
+    pub stall_every_ms: f64,
     /// How long a write may wait for a majority, in milliseconds. After that, the response is 500.
     #[arg(long, default_value = "3000", value_parser = parse_millis)]
     pub write_timeout_ms: f64,
@@ -230,10 +237,17 @@ impl ClusterFlags {
         ) / 2
     }
 
+    /// The rest of a node's stall after this uptime. It is 0 while the node works.
+    pub(crate) fn rest_of_stall(&self, id: NodeId, uptime: Duration) -> Duration {
+        let stall_ms = self.stall_ms.get(usize::from(node_index(id))).copied().unwrap_or(0.0);
+        let rest_ms = self.stall_every_ms - (uptime.as_secs_f64() * 1e3) % self.stall_every_ms;
+        if rest_ms <= stall_ms { duration_from_millis(rest_ms) } else { Duration::ZERO }
+    }
+
     /// Checks combinations of flags.
     ///
     /// # Errors
-    /// When ports are out of range or overlap, or there are more client delays than nodes.
+    /// When ports are out of range or overlap, there are more delays than nodes, or a stall never ends.
     pub(crate) fn validate(&self) -> anyhow::Result<()> {
         let nodes = u16::from(self.nodes);
         let peer = self.first_peer_port()?;
@@ -255,10 +269,17 @@ impl ClusterFlags {
             "--port {} is too high for --extra-ports",
             self.port
         );
+        for (flag, values) in [("--client-ms", &self.client_ms), ("--stall-ms", &self.stall_ms)] {
+            let count = values.len();
+            anyhow::ensure!(
+                count <= usize::from(nodes),
+                "{flag} has {count} values for {nodes} nodes"
+            );
+        }
         anyhow::ensure!(
-            self.client_ms.len() <= usize::from(self.nodes),
-            "--client-ms has {} values for {nodes} nodes",
-            self.client_ms.len()
+            self.stall_ms.iter().all(|ms| *ms < self.stall_every_ms),
+            "--stall-ms must be shorter than --stall-every-ms, which is {}",
+            self.stall_every_ms
         );
         Ok(())
     }
@@ -319,10 +340,12 @@ impl ClusterFlags {
             format!("--read-ms={}", self.read_ms),
             format!("--write-ms={}", self.write_ms),
             format!("--redirect-ms={}", self.redirect_ms),
+            format!("--stall-every-ms={}", self.stall_every_ms),
             format!("--write-timeout-ms={}", self.write_timeout_ms),
         ];
         args.extend(self.peer_port.map(|port| format!("--peer-port={port}")));
         args.extend(self.client_ms.iter().map(|ms| format!("--client-ms={ms}")));
+        args.extend(self.stall_ms.iter().map(|ms| format!("--stall-ms={ms}")));
         args.extend(self.faults.then(|| "--faults".to_owned()));
         args.extend(self.page_origin.iter().map(|origin| format!("--page-origin={origin}")));
         args.extend(self.allow_host.iter().map(|host| format!("--allow-host={host}")));

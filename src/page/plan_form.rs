@@ -579,7 +579,9 @@ impl Example {
     }
 }
 
-static EXAMPLES: [Example; 3] = [
+const EXAMPLE_DURATION: Micros = Micros(60_000_000);
+
+static EXAMPLES: [Example; 4] = [
     Example {
         question: "Who gains and who pays for stickiness?",
         cluster: "saturated leader",
@@ -602,6 +604,18 @@ static EXAMPLES: [Example; 3] = [
         ],
     },
     Example {
+        question: "One follower stalls. Which routing avoids it?",
+        cluster: fwit_plan::plan::STALLING_FOLLOWER_PRESET,
+        start: |actions, mut plan| {
+            plan.load.duration = EXAMPLE_DURATION;
+            actions.start_run(plan, RunOptions::default())
+        },
+        lines: [
+            ("series-1", "0,35 18,35 18,4 26,35 50,35 50,4 58,35 82,35 82,4 90,35 100,35"),
+            ("series-2", "0,38 25,38 50,38 75,38 100,38"),
+        ],
+    },
+    Example {
         question: "How much load does a cluster sustain?",
         cluster: "busy leader",
         start: |actions, plan| {
@@ -613,7 +627,7 @@ static EXAMPLES: [Example; 3] = [
 ];
 
 fn start_without_and_with_stickiness(actions: PageActions, mut sticky: Plan) -> Result<(), String> {
-    sticky.load.duration = Micros::from_secs(60.0);
+    sticky.load.duration = EXAMPLE_DURATION;
     let sticky = sticky.with_generated_name_if_unnamed();
     actions.run_both_and_compare(sticky.clone().with_stickiness_toggled(), sticky, None)
 }

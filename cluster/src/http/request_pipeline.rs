@@ -38,6 +38,10 @@ pub async fn public_port_middleware(
     }
     if has_client_delay {
         node.latency.wait_one_way().await;
+        let stall = node.flags.rest_of_stall(node.id, node.uptime());
+        if !stall.is_zero() {
+            tokio::time::sleep(stall).await;
+        }
     }
     let began = Instant::now();
     let mut response = check_and_dispatch(&node, route, request, next).await;

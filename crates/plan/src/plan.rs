@@ -46,8 +46,9 @@ pub use self::draft::{
     KEY_PER_CLIENT_FIELD, NativeFaults, NodeDraft, PlanDraft, sim_cluster_to_json,
 };
 pub use self::fields::{
-    CLOSED_MODEL, FieldRange, FieldUnit, OPEN_MODEL, PlanField, PlanFieldKind, SECTION_KEYS,
-    SECTION_LOAD, SECTION_LOAD_MODEL, field_range, fields_in_section, find_plan_field,
+    CLOSED_MODEL, FieldRange, FieldUnit, OPEN_MODEL, PlanField, PlanFieldKind, ROUTING_FIELDS,
+    SECTION_KEYS, SECTION_LOAD, SECTION_LOAD_MODEL, field_range, fields_in_section,
+    find_plan_field,
 };
 pub use self::file::{
     DataFileEntry, FlowLoadEntry, KeyDistribution, KeyValueConfig, PlanSwitches, RowOrder,
@@ -60,11 +61,12 @@ pub use self::presets::{
     preset_plan,
 };
 pub use self::problem::ValidationProblem;
-pub use self::routing::{ROUTING_FIELDS, Routing, Target};
+pub use self::routing::{Routing, Target};
 pub use self::sim::{
-    DistributionShape, FollowerReadMode, FollowerWriteMode, SIM_PRESETS, ServiceTime,
-    ServiceTimeDrift, SimCluster, SimEventDelivery, SimNode, SimNodeLink, SimOutage, SimPreset,
-    SimRateLimit, SimRoundTrip, preset_sim_cluster, sim_node_index, sim_node_url,
+    DistributionShape, FollowerReadMode, FollowerWriteMode, SIM_PRESETS, STALLING_FOLLOWER_PRESET,
+    ServiceTime, ServiceTimeDrift, SimCluster, SimEventDelivery, SimNode, SimNodeLink, SimOutage,
+    SimPreset, SimRateLimit, SimRoundTrip, SimStall, preset_sim_cluster, sim_node_index,
+    sim_node_url,
 };
 pub use self::stages::{LoadStage, StageRamp};
 pub use self::threshold::Threshold;

@@ -5,7 +5,7 @@
 //! interrupts it (crashes are known in advance).
 
 use fwit_plan::plan::{
-    FollowerReadMode, FollowerWriteMode, SimCluster, SimRateLimit, SimRoundTrip,
+    FollowerReadMode, FollowerWriteMode, SimCluster, SimRateLimit, SimRoundTrip, SimStall,
 };
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
@@ -51,6 +51,7 @@ struct SimNodeState {
     read: ServiceTimeDistribution,
     write: ServiceTimeDistribution,
     redirect: ServiceTimeDistribution,
+    stall: Option<SimStall>,
     service_rng: RandomStream,
     network_rng: RandomStream,
     fsync_rng: RandomStream,
@@ -58,6 +59,12 @@ struct SimNodeState {
     busy_until: Micros,
     tokens: f64,
     tokens_at: Micros,
+}
+
+impl SimNodeState {
+    fn resume_time(&self, at: Micros) -> Micros {
+        self.stall.map_or(at, |stall| stall.resume_time(at))
+    }
 }
 
 /// What happens to a request at a node. `at` is the time at which it leaves the node.
@@ -111,6 +118,7 @@ impl SimClusterState {
             read: ServiceTimeDistribution::new(&node.read),
             write: ServiceTimeDistribution::new(&node.write),
             redirect: ServiceTimeDistribution::new(&node.redirect),
+            stall: node.stall,
             service_rng: stream("sim work", i),
             network_rng: stream("sim way", i),
             fsync_rng: stream("sim fsync", i),
@@ -178,7 +186,7 @@ impl SimClusterState {
             ServerWork::Write(factor) => n.write.sample(&mut n.service_rng, drift * factor),
             ServerWork::Redirect => n.redirect.sample(&mut n.service_rng, drift),
         };
-        n.busy_until = n.busy_until.max(now) + service_time;
+        n.busy_until = n.resume_time(n.busy_until.max(now)) + service_time;
         n.busy_until
     }
 
@@ -245,7 +253,10 @@ impl SimClusterState {
         let is_leader = self.timeline.leader_at(now) == Some(node);
         let factor = operation.map_or(1.0, |operation| self.factors[operation.index()]);
         match request {
-            SimRequest::Ping => respond(now, 200, SimResponseBody::Role),
+            SimRequest::Ping => {
+                let at = self.nodes.get(node).map_or(now, |state| state.resume_time(now));
+                respond(at, 200, SimResponseBody::Role)
+            }
             SimRequest::Unknown => respond(now, 404, UNSUPPORTED_BODY),
             SimRequest::Read(name) if is_leader || self.sim.reads == FollowerReadMode::Local => {
                 self.handle_read(node, name, factor, now)
@@ -370,7 +381,9 @@ impl SimClusterState {
             let round_trip =
                 self.sample_link_delay(leader, node) + self.sample_link_delay(node, leader);
             let Some(n) = self.nodes.get_mut(node) else { continue };
-            acks.push((done + round_trip + self.fsync.sample(&mut n.fsync_rng, drift)).0);
+            acks.push(
+                (n.resume_time(done) + round_trip + self.fsync.sample(&mut n.fsync_rng, drift)).0,
+            );
         }
         acks.sort_unstable();
         // The leader's own sync counts like that of any other node.

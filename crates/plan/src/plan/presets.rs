@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use fwit_quantities::units::Micros;
 
-use super::sim::{LOSES_VALUES_PRESET, SATURATED_LEADER_PRESET};
+use super::sim::{LOSES_VALUES_PRESET, SATURATED_LEADER_PRESET, STALLING_FOLLOWER_PRESET};
 use super::{
     BaseUrl, ClusterConfig, KeyDistribution, KeyValueConfig, LoadConfig, LoadModel, NodeConfig,
     Plan, SimCluster, preset_sim_cluster,
 };
-use crate::plan::{PlanSwitches, Routing};
+use crate::plan::{ArrivalDistribution, PlanSwitches, Routing, Target};
 use crate::protocol::{
     KeyPool, KeySelection, Operation, OperationKind, Protocol, SIMULATED_PROTOCOL,
     built_in_protocol,
@@ -131,6 +131,10 @@ pub fn preset_plan(name: &str) -> Option<Plan> {
         demonstrate_stickiness(&mut plan);
         plan = plan.with_generated_name_if_unnamed();
     }
+    if name == STALLING_FOLLOWER_PRESET {
+        demonstrate_stalls(&mut plan);
+        plan = plan.with_generated_name_if_unnamed();
+    }
     if name == KEY_PER_CLIENT_PRESET {
         plan.cluster.protocol = crate::protocol::with_key_per_client(&plan.cluster.protocol)?;
         plan.keys.space *= plan.load.clients;
@@ -200,19 +204,33 @@ fn base_plan(preset: PlanPreset, cluster: ClusterConfig) -> Plan {
     }
 }
 
+/// 200 reads and 20 writes per second. The rate is fixed, because a closed load hides stalls.
+fn demonstrate_stalls(plan: &mut Plan) {
+    plan.load.model =
+        LoadModel::Open { rate_per_s: 220.0, arrivals: ArrivalDistribution::Constant };
+    plan.routing = Routing::from_reads(Target::Followers);
+    plan.keys = KeyValueConfig { space: 100, preload: true, ..plan.keys };
+    plan.subscribers = 0;
+    weigh_get_and_set(plan, [10, 1]);
+}
+
+fn weigh_get_and_set(plan: &mut Plan, [get, set]: [u32; 2]) {
+    for (op, weight) in &mut plan.mix {
+        *weight = match op.as_str() {
+            "get" => get,
+            "set" => set,
+            _ => 0,
+        };
+    }
+}
+
 /// Few clients, so that each has its dot, and enough reads for followers to relieve the leader. Slow
 /// nodes can read back and delete its few keys in seconds.
 pub fn demonstrate_stickiness(plan: &mut Plan) {
     plan.load.clients = 12;
     plan.keys.space = 40;
     plan.subscribers = 0;
-    for (op, weight) in &mut plan.mix {
-        *weight = match op.as_str() {
-            "set" => 3,
-            "get" => 2,
-            _ => 0,
-        };
-    }
+    weigh_get_and_set(plan, [2, 3]);
 }
 
 /// Lost writes show best when many clients share a few keys.

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fwit_quantities::units::Micros;
 use serde::{Deserialize, Serialize};
 
 use super::problem::ProblemCollector;
@@ -99,6 +100,27 @@ pub struct SimNode {
     pub write: ServiceTime,
     /// Service time for redirecting or forwarding a request, if the node follows.
     pub redirect: ServiceTime,
+    /// It stops working periodically, as in a long garbage collection.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stall: Option<SimStall>,
+}
+
+/// A node does nothing for the last `for_ms` of each period.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct SimStall {
+    pub every_ms: f64,
+    pub for_ms: f64,
+}
+
+impl SimStall {
+    /// The first time from `at` on at which the node works.
+    pub fn resume_time(self, at: Micros) -> Micros {
+        let period = Micros::from_millis(self.every_ms).0.max(1);
+        let rest = Micros(period - at.0 % period);
+        if rest <= Micros::from_millis(self.for_ms) { at + rest } else { at }
+    }
 }
 
 impl Default for SimNode {
@@ -109,6 +131,7 @@ impl Default for SimNode {
             read: ServiceTime::exponential(0.4),
             write: ServiceTime::exponential(2.0),
             redirect: ServiceTime::exponential(0.15),
+            stall: None,
         }
     }
 }
@@ -394,6 +417,15 @@ fn validate_nodes(sim: &SimCluster, problems: &mut ProblemCollector) {
         validate_service_time(&format!("{path}.read"), node.read, problems);
         validate_service_time(&format!("{path}.write"), node.write, problems);
         validate_service_time(&format!("{path}.redirect"), node.redirect, problems);
+        if let Some(SimStall { every_ms, for_ms }) = node.stall {
+            problems.check_range(&format!("{path}.stall.every_ms"), every_ms, 1.0, MAX_DURATION_MS);
+            problems.check_range(
+                &format!("{path}.stall.for_ms"),
+                for_ms,
+                0.0,
+                (every_ms - 1.0).max(0.0),
+            );
+        }
     }
 }
 
@@ -472,7 +504,7 @@ pub struct SimPreset {
 }
 
 /// All presets. New visitors get the first one.
-pub const SIM_PRESETS: [SimPreset; 6] = [
+pub const SIM_PRESETS: [SimPreset; 7] = [
     SimPreset {
         name: THREE_REGIONS_PRESET,
         description: "Two followers near the clients, the leader far away: local reads are fast, \
@@ -502,11 +534,16 @@ pub const SIM_PRESETS: [SimPreset; 6] = [
         name: SATURATED_LEADER_PRESET,
         description: "Twelve clients and three slow nodes: stickiness evens out the reads, but costs throughput.",
     },
+    SimPreset {
+        name: STALLING_FOLLOWER_PRESET,
+        description: "One follower stalls for a fifth of the time: a tenth of the reads from followers wait for it.",
+    },
 ];
 
 const THREE_REGIONS_PRESET: &str = "three regions";
 const BUSY_LEADER_PRESET: &str = "busy leader";
 pub(super) const SATURATED_LEADER_PRESET: &str = "saturated leader";
+pub const STALLING_FOLLOWER_PRESET: &str = "stalling follower";
 const DRIFTING_PRESET: &str = "drifting";
 const NO_DIFFERENCE_PRESET: &str = "no difference";
 /// The cluster that is not linearizable.
@@ -528,6 +565,7 @@ pub fn preset_sim_cluster(name: &str) -> Option<SimCluster> {
         },
         LOSES_VALUES_PRESET => loses_values(),
         SATURATED_LEADER_PRESET => saturated_leader(),
+        STALLING_FOLLOWER_PRESET => stalling_follower(),
         _ => return None,
     };
     Some(cluster)
@@ -570,6 +608,15 @@ fn saturated_leader() -> SimCluster {
         nodes: vec![slow_node("n1", 30.0), slow_node("n2", 20.0), slow_node("n3", 20.0)],
         between: round_trip(50.0, 5.0),
         ..SimCluster::default()
+    }
+}
+
+fn stalling_follower() -> SimCluster {
+    let healthy = |name| SimNode { read: lognormal(1.0, 0.3), ..node(name, round_trip(5.0, 1.0)) };
+    let stall = Some(SimStall { every_ms: 4_000.0, for_ms: 800.0 });
+    SimCluster {
+        nodes: vec![healthy("n1"), healthy("n2"), SimNode { stall, ..healthy("n3") }],
+        ..busy_leader()
     }
 }
 
