@@ -22,6 +22,7 @@ use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::route::{PlanPrefill, Route};
 use fwit_view_model::run::browser::adjustable_plan;
 use fwit_view_model::run::import_source::{has_start_time, reimport_button_label};
+use fwit_view_model::run::slow_node::plan_avoiding_slow_node;
 use fwit_view_model::run::slowest_requests::describe_slowest_in_second;
 use fwit_view_model::run::stickiness::opposite_stickiness;
 use fwit_worker_protocol::OpenedRun;
@@ -466,9 +467,9 @@ fn RunActionButtons(run: Arc<OpenedRun>, source: DocumentSource) -> impl IntoVie
     // A run of another tool can't be repeated.
     let plan = validate_plan(&run.view.file.plan).ok().filter(|_| run.view.file.source.is_none());
 
-    let toggle_button = plan.as_ref().and_then(|plan| stickiness_button(actions, &run, plan));
+    let toggle_button = plan.as_ref().and_then(|plan| routing_button(actions, &run, plan));
     let has_toggle = toggle_button.is_some();
-    // If the stickiness can be toggled, "Run again" is in the menu.
+    // If another routing is offered, "Run again" is in the menu.
     let repeated = run.clone();
     let run_again =
         plan.as_ref().map(|_| Callback::new(move |()| actions.run_again(vec![repeated.clone()])));
@@ -492,12 +493,14 @@ fn RunActionButtons(run: Arc<OpenedRun>, source: DocumentSource) -> impl IntoVie
     }
 }
 
-/// Runs the plan with the opposite stickiness. `None` without a leader, and for a capacity search.
-fn stickiness_button(actions: PageActions, run: &Arc<OpenedRun>, plan: &Plan) -> Option<AnyView> {
-    if !plan.cluster.protocol.supports_leader_discovery() || run.view.file.capacity.is_some() {
-        return None;
-    }
-    let (label, plan) = opposite_stickiness(&run.view, plan.clone())?;
+/// Runs the plan with a routing that avoids its slow node, or else with the opposite stickiness.
+fn routing_button(actions: PageActions, run: &Arc<OpenedRun>, plan: &Plan) -> Option<AnyView> {
+    let can_stick =
+        plan.cluster.protocol.supports_leader_discovery() && run.view.file.capacity.is_none();
+    let (label, plan) = match plan_avoiding_slow_node(&run.view) {
+        Some(plan) => ("Try the least busy node", plan),
+        None => opposite_stickiness(&run.view, plan.clone()).filter(|_| can_stick)?,
+    };
     let baseline = run.clone();
     let busy = move || actions.engine.status.with(EngineStatus::is_busy);
     let start = move |_| actions.run_and_compare(vec![baseline.clone()], plan.clone());

@@ -25,6 +25,7 @@ pub mod routing;
 pub mod selection;
 pub mod server_metrics;
 pub mod simulated;
+pub mod slow_node;
 pub mod slowest_requests;
 pub mod slowness_cause;
 pub(crate) mod stages;

@@ -14,6 +14,7 @@ use crate::number_format::{format_ms, format_percent};
 use crate::run::nodes::{contacted_row, served_by_node, shorten_name};
 use crate::run::read_routing::{StaleReads, proves_fresh_reads};
 use crate::run::routing::{NodeHandOvers, leader_cpu_cores};
+use crate::run::slow_node::SlowNode;
 
 /// The picture names a node's errors above this share.
 const NOTABLE_ERROR_SHARE: f64 = 0.01;
@@ -26,6 +27,7 @@ pub fn cluster_chart(run: &RunView, style: &RunStyle) -> Option<ClusterChart> {
     let total = served.iter().sum::<f64>().max(1.0);
     let hand_overs = NodeHandOvers::find(run);
     let clients = count_clients(run);
+    let slow_node = SlowNode::find(run);
     let is_measured = run.file.nodes.iter().any(|node| node.in_flight > 0.0);
     let node = |(index, node): (usize, &NodeRecord)| {
         let is_redirecting = !hand_overs.redirected.is_empty();
@@ -34,7 +36,7 @@ pub fn cluster_chart(run: &RunView, style: &RunStyle) -> Option<ClusterChart> {
         ClusterNode {
             name: shorten_name(&node.name),
             role: role_of(run, node),
-            problem: describe_problem(run, node),
+            problem: describe_problem(run, node, slow_node),
             clients: clients.as_ref().map(|counts| counts[index]),
             reads: reads_at(run, index),
             in_progress: is_measured.then_some(node.in_flight),
@@ -132,12 +134,15 @@ fn role_of(run: &RunView, node: &NodeRecord) -> NodeRole {
     }
 }
 
-fn describe_problem(run: &RunView, node: &NodeRecord) -> String {
+fn describe_problem(run: &RunView, node: &NodeRecord, slow_node: Option<SlowNode>) -> String {
     if run.silent_nodes.has_never_responded(node) {
         return "no response".into();
     }
     match contacted_row(run, node).at_last_hop().error_share() {
         share if share > NOTABLE_ERROR_SHARE => format!("{} failed", format_percent(share)),
+        _ if let Some(slow) = slow_node.filter(|it| it.node.name == node.name) => {
+            slow.describe_tail(run)
+        }
         _ => String::new(),
     }
 }
