@@ -20,6 +20,7 @@ pub mod live_second;
 pub(crate) mod measured_seconds;
 pub mod memory_growth;
 pub mod merge;
+pub mod node_costs;
 pub mod operation_aliases;
 pub mod outages;
 mod passes;

@@ -34,6 +34,7 @@ mod login;
 mod login_headers;
 mod login_requests;
 mod login_stage;
+mod metric_selector;
 mod migration;
 mod operation;
 mod operation_kind;
@@ -100,6 +101,7 @@ pub use self::leader::NodeStatus;
 pub use self::login::{Login, LoginCredentials};
 pub use self::login_headers::copy_shared_headers_to_login;
 pub use self::login_stage::LoginStage;
+pub use self::metric_selector::{MetricReading, MetricSelector};
 pub use self::operation::{
     CleanupRule, CreateTraits, KeyPool, KeySelection, Operation, OperationArgs,
 };
@@ -115,7 +117,7 @@ pub use self::record_target::{ID_WORDS, is_token_field};
 pub(crate) use self::request::MAX_RENDERED_MIB;
 pub use self::request::{ProtocolRequest, ProtocolResponse, RequestHeaders};
 pub use self::request_effect::RequestEffect;
-pub use self::server_metrics::DEFAULT_SERVER_METRIC_NAMES;
+pub use self::server_metrics::PROCESS_METRIC_COUNT;
 pub use self::status_set::HttpStatusSet;
 pub use self::step_state::StepState;
 pub use self::step_switch::{switch_off_dependent_steps, switch_steps};

@@ -38,6 +38,25 @@ pub enum Statistic {
     LostEvents,
     /// The same as a share of all events that the subscribers should have received.
     LostEventShare,
+    /// From the metrics that the nodes report about themselves.
+    OfNodes(NodeStatistic),
+}
+
+/// Means are over the measured time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NodeStatistic {
+    /// The highest mean of any node, in cores.
+    BusiestCpu,
+    /// Of all nodes together, µs.
+    CpuPerRequest,
+    /// The highest reading of any node, MB.
+    LargestMemory,
+    /// A counter of all nodes together.
+    PerSecond,
+    PerRequest,
+    /// A gauge over all nodes and readings.
+    Mean,
+    Max,
 }
 
 impl Statistic {
@@ -49,7 +68,7 @@ impl Statistic {
     pub const ERRORS: Statistic = Statistic::Share(ResponseClass::Errors);
     pub const OUTAGE: Statistic = Statistic::Fault(FaultFigure::Outage);
 
-    /// Empty for a benchmark's number, which has its own name.
+    /// Empty for a benchmark's number and a figure of the nodes, which have their own names.
     pub fn name(self) -> String {
         let name = match self {
             Self::Percentile(quantile) => return percentile_name(quantile),
@@ -64,7 +83,7 @@ impl Statistic {
             Self::Redirected => "redirected",
             Self::Health => "health",
             Self::LostEvents | Self::LostEventShare => "lost events",
-            Self::Failures | Self::Other(_) => "",
+            Self::Failures | Self::Other(_) | Self::OfNodes(_) => "",
         };
         name.into()
     }
@@ -81,6 +100,7 @@ impl Statistic {
             | Self::Health
             | Self::LostEvents
             | Self::Failures
+            | Self::OfNodes(_)
             | Self::Other(_) => ValueUnit::Count,
         }
     }
@@ -88,7 +108,13 @@ impl Statistic {
     pub fn better_direction(self) -> BetterDirection {
         match self {
             Self::Other(direction) => direction,
-            Self::Successes | Self::Redirected => BetterDirection::Neither,
+            Self::OfNodes(
+                NodeStatistic::BusiestCpu
+                | NodeStatistic::CpuPerRequest
+                | NodeStatistic::LargestMemory,
+            ) => BetterDirection::Lower,
+            // fwit does not know what a protocol's own metric means.
+            Self::Successes | Self::Redirected | Self::OfNodes(_) => BetterDirection::Neither,
             _ if self.unit() == ValueUnit::PerSecond => BetterDirection::Higher,
             _ => BetterDirection::Lower,
         }

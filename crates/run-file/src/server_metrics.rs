@@ -1,4 +1,4 @@
-//! The nodes' metrics (CPU, memory, threads, open files) during a run, for files and views.
+//! The nodes' metrics (CPU, memory and others) during a run, for files and views.
 
 use serde::{Deserialize, Serialize};
 
@@ -22,6 +22,18 @@ pub struct NodeMetricSeries {
     pub tasks: Vec<Option<f64>>,
     /// Open files, including sockets.
     pub open_files: Vec<Option<f64>>,
+    /// The protocol's further metrics that it has reported.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub metrics: Vec<NamedMetricSeries>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct NamedMetricSeries {
+    pub name: String,
+    /// Otherwise it is a gauge.
+    pub is_counter: bool,
+    /// For a counter, its increase per second since the previous reading.
+    pub values: Vec<Option<f64>>,
 }
 
 impl ServerMetrics {
@@ -30,6 +42,7 @@ impl ServerMetrics {
         let n = self.t_s.len();
         let lists = |v: &NodeMetricSeries| {
             [&v.cpu, &v.memory_bytes, &v.tasks, &v.open_files].iter().all(|list| list.len() == n)
+                && v.metrics.iter().all(|metric| metric.values.len() == n)
         };
         self.nodes.iter().all(lists)
             && self.t_s.iter().all(|t| t.is_finite())
@@ -51,6 +64,7 @@ mod tests {
             cpu: none.clone(),
             tasks: none.clone(),
             open_files: none,
+            metrics: Vec::new(),
         };
         ServerMetrics { t_s, nodes: vec![node] }
     }

@@ -1,6 +1,7 @@
 //! Reports on a run: its view so far, and its file.
 
 mod records;
+mod server_metrics;
 mod snapshot;
 
 use std::collections::BTreeMap;
@@ -36,7 +37,8 @@ use fwit_run_file::membership::{SweepMembership, TestMembership};
 use fwit_run_file::warning::{WarningKind, WarningLevel};
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason};
 
-use self::records::{collect_leadership, collect_server_metrics, collect_timeline};
+use self::records::{collect_leadership, collect_timeline};
+use self::server_metrics::collect_server_metrics;
 use crate::health::{self, HealthInput};
 use crate::verification::collect_verification;
 

@@ -22,6 +22,7 @@ mod flow_table;
 pub mod html;
 mod latency_groups;
 pub mod live;
+mod node_costs;
 mod plan_block;
 mod request_groups;
 mod rough_legend;

@@ -17,6 +17,7 @@ use super::format::MetricMargins;
 use super::test_results::ReportedVerdict;
 use super::view::MetricUnit;
 use crate::judgement::{Estimate, Metric, Scope, Statistic};
+use crate::run::node_costs::{NodeCosts, NodeFigure};
 
 /// One period's metrics. Latencies are in microseconds. They are cluster latencies (redirects and
 /// service), or response times if the variants' clocks differ.
@@ -31,6 +32,7 @@ pub(super) struct PeriodMetrics {
     /// Fraction of requests that failed.
     pub error_share: f64,
     pub client_delay: ClientDelay,
+    pub node_figures: Vec<NodeFigure>,
 }
 
 /// How late the load generator's timers were.
@@ -64,6 +66,7 @@ pub(super) fn extract_period_metrics(run: &RunFile, measure: Measure) -> PeriodM
         by_op: latencies_by_operation(run, measure),
         error_share: count_outcomes(run, OperationGroup::All).error_share(),
         client_delay: ClientDelay { mean_us, p99_us },
+        node_figures: NodeCosts::figures_of_file(run),
     }
 }
 
@@ -285,6 +288,8 @@ impl PeriodMetrics {
     pub(super) fn value_of(&self, metric: &Metric) -> Option<f64> {
         let value = if metric.statistic == Statistic::Throughput {
             self.throughput
+        } else if matches!(metric.statistic, Statistic::OfNodes(_)) {
+            metric.value_among(&self.node_figures)?
         } else {
             let (latencies, quantile) = self.latencies_for(metric)?;
             // A clock with coarse steps can measure a latency of 0, which has no ratio.
@@ -332,7 +337,11 @@ pub(super) fn id_of(metric: &Metric) -> String {
 }
 
 pub(super) fn unit_of(metric: &Metric) -> MetricUnit {
-    if metric.is_latency() { MetricUnit::Micros } else { MetricUnit::PerSecond }
+    match metric.statistic {
+        Statistic::OfNodes(_) => MetricUnit::Plain,
+        _ if metric.is_latency() => MetricUnit::Micros,
+        _ => MetricUnit::PerSecond,
+    }
 }
 
 /// The names of the primary metrics, in the order of tables.
@@ -369,7 +378,8 @@ pub(super) fn exploratory_metrics(
         }
     }
     let metric = |(p, scope)| period_metric(Statistic::Percentile(p), scope, margins);
-    list.into_iter().map(metric).collect()
+    let of_nodes = Metric::list_for_nodes(periods.iter().flat_map(|it| it.node_figures.clone()));
+    list.into_iter().map(metric).chain(of_nodes).collect()
 }
 
 /// The names of the two variants. Ratios are `b` / `a`.

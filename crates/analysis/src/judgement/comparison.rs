@@ -31,6 +31,7 @@ use super::subject::Subject;
 use crate::grouping::Grouping;
 use crate::run::client_groups::{ClientGroup, ClientGroups};
 use crate::run::intervals::ComparisonIntervals;
+use crate::run::node_costs::NodeCosts;
 use crate::run::view::{ErrorCount, Measure, Percentile, RunView};
 
 /// docs/reference/automation.md describes its JSON.
@@ -62,6 +63,13 @@ pub struct Comparison<'a> {
     /// The same rows and groups, with the further figures of an outage or of a flow's passes.
     #[serde(skip)]
     of_subject: Option<Box<Comparison<'a>>>,
+    /// The same rows and groups, with what the nodes report about themselves.
+    #[serde(
+        rename = "node_metrics",
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "serialize_figures"
+    )]
+    of_nodes: Option<Box<Comparison<'a>>>,
 }
 
 fn serialize_metrics<S: serde::Serializer>(metrics: &[Metric], to: S) -> Result<S::Ok, S::Error> {
@@ -122,6 +130,13 @@ impl<'a> Comparison<'a> {
         if !further.is_empty() && !table.is_of_capacities() {
             let built = Comparison::build(grouping, runs, &profiles, measure, &further, intervals);
             table.of_subject = Some(Box::new(built));
+        }
+        let of_nodes =
+            Metric::list_for_nodes(runs.iter().flat_map(|run| NodeCosts::figures_of_run(run)));
+        if !of_nodes.is_empty() && !table.is_of_capacities() {
+            let chosen = Vec::from_iter(of_nodes.into_iter().map(ChosenMetric::from));
+            let built = Comparison::build(grouping, runs, &profiles, measure, &chosen, None);
+            table.of_nodes = Some(Box::new(built));
         }
         Comparison {
             displayed: if table.is_of_capacities() { Statistic::Capacity } else { displayed },
@@ -187,6 +202,7 @@ impl<'a> Comparison<'a> {
             cells,
             by_clients: None,
             of_subject: None,
+            of_nodes: None,
         }
     }
 
@@ -238,7 +254,8 @@ impl<'a> Comparison<'a> {
 
     /// Itself, and the lists of metrics that are tested apart from it.
     pub fn parts(&self) -> impl Iterator<Item = &Comparison<'a>> {
-        [self].into_iter().chain(self.by_clients.as_deref()).chain(self.of_subject.as_deref())
+        let others = [&self.by_clients, &self.of_subject, &self.of_nodes];
+        [self].into_iter().chain(others.into_iter().filter_map(Option::as_deref))
     }
 
     pub fn is_of_capacities(&self) -> bool {

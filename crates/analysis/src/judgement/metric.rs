@@ -11,6 +11,7 @@ use super::failures::{are_most_requests, has_mostly_failed};
 use super::statistic::{BetterDirection, FaultFigure, Scope, Statistic, ValueLimit, ValueUnit};
 use crate::run::client_groups::{ClientGroup, ClientGroups, Requests, Spread};
 use crate::run::fault_phases::FaultPhases;
+use crate::run::node_costs::{NodeCosts, NodeFigure};
 use crate::run::view::{
     CapacityFinding, Measure, OperationKind, Percentile, PercentileVisibility, RunFile, RunView,
     StatsRow,
@@ -113,7 +114,25 @@ impl Metric {
 
     /// Whether only its name says what it is, as for a number that a benchmark prints.
     pub fn is_known_by_name(&self) -> bool {
-        matches!(self.statistic, Statistic::Failures | Statistic::Other(_))
+        matches!(self.statistic, Statistic::Failures | Statistic::Other(_) | Statistic::OfNodes(_))
+    }
+
+    /// The distinct metrics of these figures.
+    pub(crate) fn list_for_nodes(figures: impl IntoIterator<Item = NodeFigure>) -> Vec<Metric> {
+        let mut metrics = Vec::new();
+        for NodeFigure { statistic, name, .. } in figures {
+            let metric = Metric { name, ..Metric::new(Statistic::OfNodes(statistic), Scope::All) };
+            if !metrics.contains(&metric) {
+                metrics.push(metric);
+            }
+        }
+        metrics
+    }
+
+    pub(crate) fn value_among(&self, figures: &[NodeFigure]) -> Option<f64> {
+        let mut own =
+            figures.iter().filter(|it| Statistic::OfNodes(it.statistic) == self.statistic);
+        own.find(|it| it.name == self.name).map(|it| it.value)
     }
 
     pub fn spread() -> Metric {
@@ -223,6 +242,7 @@ impl Metric {
             return Some(found);
         }
         let resolution = match self.is_latency() {
+            _ if matches!(self.statistic, Statistic::OfNodes(_)) => return None,
             _ if self.is_duration_of_fault() => MIN_OUTAGE.0 as f64,
             true => latency_step_us(&run.file).unwrap_or(WHOLE_MILLISECONDS_US),
             // Less than one request in the whole run.
@@ -261,6 +281,9 @@ impl Metric {
             // Shares are compared as counts, in `work`.
             _ if self.counts_failures() => None,
             _ if self.statistic == Statistic::Capacity => capacity_of(run),
+            _ if matches!(self.statistic, Statistic::OfNodes(_)) => self
+                .value_among(&NodeCosts::figures_of_run(run))
+                .map(|value| RunValue::new(value, ValueLimit::Exact)),
             _ if let Statistic::Fault(figure) = self.statistic => fault_value(run, figure),
             _ if self.statistic == Statistic::Spread || self.clients.is_some() => {
                 self.value_by_home(&run.client_groups).filter(|_| !has_mostly_failed(run))

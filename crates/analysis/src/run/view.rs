@@ -45,7 +45,7 @@ pub use fwit_run_file::percentiles::{
     AvailableStatistics, CensoredLatencies, LatencySummary, PERCENTILES, Percentile,
     PercentileVisibility, percentile_visibility,
 };
-pub use fwit_run_file::server_metrics::{NodeMetricSeries, ServerMetrics};
+pub use fwit_run_file::server_metrics::{NamedMetricSeries, NodeMetricSeries, ServerMetrics};
 pub use fwit_run_file::slowest::{SlowRequest, SlowestRequestOfSecond};
 pub use fwit_run_file::subscribers::{SubscriberResults, SubscriberStats};
 pub use fwit_run_file::timeline::{LiveRunPhase, RunEndReason, TimelineEvent, TimelineEventKind};

@@ -7,13 +7,16 @@ use fwit_plan::protocol::{Protocol, ProtocolRequest};
 use fwit_plan::secret::ForeignText;
 use fwit_quantities::units::Micros;
 
-use super::server_metrics::{ServerMetricsSample, parse_prometheus_metrics};
+use super::server_metrics::ServerMetricsSample;
 use crate::cluster::node_probe::{NodeProbe, StatusConnection};
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
 use crate::identity::authenticator::Authenticator;
 use crate::run_state::{RecordingState, SharedRunState};
 
-/// Time between two rounds. The second interval applies if a node's response is longer than
+/// A short run is scraped this many times, so that it has a curve.
+const WANTED_ROUNDS: u64 = 15;
+const MIN_SCRAPE_INTERVAL: Micros = Micros(1_000_000);
+/// The longest time between two rounds. The second applies if a node's response is longer than
 /// [`LARGE_RESPONSE_BYTES`].
 const SCRAPE_INTERVAL: Micros = Micros(2_000_000);
 const LARGE_SCRAPE_INTERVAL: Micros = Micros(10_000_000);
@@ -55,11 +58,9 @@ impl<'a, T: Transport, C: Clock> MetricsScraper<'a, T, C> {
         if self.plan.cluster.sim.is_some() {
             return;
         }
-        let (Some(request), Some(names)) =
-            (self.protocol.server_metrics_request(), self.protocol.server_metric_names())
-        else {
-            return;
-        };
+        let Some(request) = self.protocol.server_metrics_request() else { return };
+        let selectors = self.protocol.server_metric_selectors();
+        let start = self.clock.now();
         loop {
             let nodes = self.plan.cluster.nodes.len() as u16;
             let at = self.clock.now();
@@ -80,13 +81,21 @@ impl<'a, T: Transport, C: Clock> MetricsScraper<'a, T, C> {
                     if text.unmasked().len() as u64 > LARGE_RESPONSE_BYTES {
                         pause = LARGE_SCRAPE_INTERVAL;
                     }
-                    reading = parse_prometheus_metrics(text.unmasked(), &names)
-                        .map(|values| ServerMetricsSample { at, values });
+                    let values =
+                        Vec::from_iter(selectors.iter().map(|it| it.read(text.unmasked())));
+                    reading = values
+                        .iter()
+                        .any(Option::is_some)
+                        .then_some(ServerMetricsSample { at, values });
                 }
                 readings.push((node, reading));
             }
             drop(requests);
             self.recording.server_metrics.borrow_mut().add_scrape_round(at, &readings);
+            // The length of a run with a number of requests is not known in advance.
+            let load = &self.plan.load;
+            let length = if load.limit.is_some() { at.since(start) } else { load.duration };
+            let pause = Micros(length.0 / WANTED_ROUNDS).clamp(MIN_SCRAPE_INTERVAL, pause);
             self.clock.sleep_until(at + pause).await;
         }
     }

@@ -1,6 +1,6 @@
 //! Stores the nodes' own metrics, round by round.
 
-use fwit_plan::protocol::DEFAULT_SERVER_METRIC_NAMES;
+use fwit_plan::protocol::MetricReading;
 use fwit_quantities::units::Micros;
 
 /// A node that has never responded is no longer scraped after this many failures.
@@ -8,39 +8,13 @@ const MAX_SCRAPE_FAILURES: u32 = 3;
 /// Maximum number of stored rounds. Beyond it, every other one is removed.
 const MAX_ROUNDS: usize = 2_000;
 
-/// The values of one node in one round, in the order of [`DEFAULT_SERVER_METRIC_NAMES`]: CPU
-/// seconds so far, resident bytes, tasks (threads or goroutines), open files. NaN if a value is
-/// missing.
-pub type ServerMetricValues = [f64; DEFAULT_SERVER_METRIC_NAMES.len()];
-
 /// The values of one node, with their time.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct ServerMetricsSample {
     /// When the response arrived.
     pub at: Micros,
-    pub values: ServerMetricValues,
-}
-
-impl ServerMetricsSample {
-    pub fn cpu_seconds(&self) -> f64 {
-        let [seconds, _, _, _] = self.values;
-        seconds
-    }
-
-    pub fn memory_bytes(&self) -> f64 {
-        let [_, bytes, _, _] = self.values;
-        bytes
-    }
-
-    pub fn tasks(&self) -> f64 {
-        let [_, _, tasks, _] = self.values;
-        tasks
-    }
-
-    pub fn open_files(&self) -> f64 {
-        let [_, _, _, files] = self.values;
-        files
-    }
+    /// One for each of the protocol's selectors. `None` if the node does not report it.
+    pub values: Vec<Option<MetricReading>>,
 }
 
 /// The server metrics of all nodes, by scrape round.
@@ -91,7 +65,7 @@ impl ServerMetricsLog {
             }
             let node = &mut self.nodes[index];
             node.readings.resize(round, None);
-            node.readings.push(*reading);
+            node.readings.push(reading.clone());
             if reading.is_some() {
                 node.has_responded = true;
                 node.consecutive_failures = 0;
@@ -124,69 +98,14 @@ impl ServerMetricsLog {
     }
 }
 
-/// Reads the text format of Prometheus:
-/// <https://prometheus.io/docs/instrumenting/exposition_formats/>. Gauges and counters in
-/// OpenMetrics have the same format.
-///
-/// Reads the metrics with these names from a node's text. Values with the same name and different
-/// labels are added up. `None` if the text has none of the names.
-pub(super) fn parse_prometheus_metrics(
-    text: &str,
-    names: &[&str; DEFAULT_SERVER_METRIC_NAMES.len()],
-) -> Option<ServerMetricValues> {
-    let mut found = [f64::NAN; DEFAULT_SERVER_METRIC_NAMES.len()];
-    for line in text.lines() {
-        let end = line.find(['{', ' ', '\t']).unwrap_or(line.len());
-        let (name, rest) = line.split_at(end);
-        let Some(index) = names.iter().position(|candidate| *candidate == name) else { continue };
-        // The value is after the labels, whose text can contain any character.
-        let rest = if rest.starts_with('{') { skip_labels(rest) } else { rest };
-        let value = rest.split_whitespace().next().and_then(|v| v.parse::<f64>().ok());
-        if let Some(value) = value.filter(|v| v.is_finite() && *v >= 0.0) {
-            found[index] = if found[index].is_nan() { value } else { found[index] + value };
-        }
-    }
-    found.iter().any(|v| !v.is_nan()).then_some(found)
-}
-
-fn skip_labels(text: &str) -> &str {
-    let mut quoted = false;
-    let mut escaped = false;
-    for (i, c) in text.char_indices() {
-        match c {
-            _ if escaped => escaped = false,
-            '\\' if quoted => escaped = true,
-            '"' => quoted = !quoted,
-            '}' if !quoted => return &text[i + 1..],
-            _ => {}
-        }
-    }
-    ""
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const METRIC_NAMES: [&str; 4] =
-        ["process_cpu_seconds_total", "memory", "go_goroutines", "files"];
-
-    #[test]
-    fn gauges_and_counters_are_found_among_others() {
-        let text = "# HELP memory bytes\n# TYPE memory gauge\nmemory{a=\"x} 9\",b=\"\\\"\"} 1e3\n\
-                    memory{a=\"y\"} 24 1700000000\nmemory_total 7\nprocess_cpu_seconds_total 1.25\n\
-                    go_goroutines NaN\nlong{";
-        let found = parse_prometheus_metrics(text, &METRIC_NAMES).unwrap();
-        assert_eq!((found[0], found[1]), (1.25, 1_024.0));
-        assert!(found[2].is_nan() && found[3].is_nan());
-        assert_eq!(parse_prometheus_metrics("other 1\nmemory{", &METRIC_NAMES), None);
-        assert_eq!(parse_prometheus_metrics("", &METRIC_NAMES), None);
-    }
-
     #[test]
     fn rounds_stay_aligned_with_missing_samples_and_after_thinning() {
         let mut vitals = ServerMetricsLog::default();
-        let reading = |at| Some(ServerMetricsSample { at: Micros(at), values: [1.0; 4] });
+        let reading = |at| Some(ServerMetricsSample { at: Micros(at), values: Vec::new() });
         vitals.add_scrape_round(Micros(1), &[(0, reading(1)), (1, None), (2, None)]);
         vitals.add_scrape_round(Micros(2), &[(1, reading(2))]);
         vitals.add_scrape_round(Micros(3), &[(0, reading(3)), (1, None), (2, None)]);

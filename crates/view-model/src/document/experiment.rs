@@ -315,7 +315,13 @@ fn node_sections(view: &ExperimentView) -> Vec<Section> {
     let mut pictures = crate::charts::cluster::cluster_charts(&runs, &styles);
     // A variant's run has the clients of all its periods, so a picture would count them repeatedly.
     pictures.iter_mut().for_each(fwit_chart::cluster::ClusterChart::hide_clients);
+    let by_node = super::stats_table::nodes_of_runs_table(
+        &runs,
+        &styles,
+        fwit_analysis::run::view::Measure::Cluster,
+    );
     vec![
+        new_section(Titled, "nodes-asked", "Latency by node", vec![by_node]),
         cluster_section(Main, pictures),
         new_section(Main, "entities", "Clients", vec![clients_block(&runs, &styles, &all)]),
         new_section(Folded, "camps", "Latency groups", groups.collect())
@@ -406,6 +412,10 @@ fn summary_blocks(
         let undecided = metrics.filter(|it| it.tests.verdict == ReportedVerdict::Inconclusive);
         blocks.extend(undecided.filter_map(more_pairs_hint).map(hint_block));
     }
+    let figures = compared.first().map(|variant| variant.figures);
+    blocks.extend(
+        figures.and_then(|it| super::node_costs::line_of_comparison(it, &variant_runs(view))),
+    );
     // The tables above cover the comparisons. Only a gate makes a difference a failure.
     let checks = Vec::from_iter(
         view.checks

@@ -154,6 +154,7 @@ fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
     if is_whole_run {
         blocks.splice(0..0, stages::stage_blocks(run));
         blocks.extend(part_blocks(run));
+        blocks.extend(super::node_costs::line_of_run(run));
     }
 
     let all = &run.file.checks;

@@ -160,10 +160,10 @@ pub(super) fn by_node_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
     }
     let (rows, unused_note) = used_nodes_and_unused_note(&run.by_node);
     let mut blocks = Vec::new();
+    blocks.push(latency_table(run, &["node"], &rows, measure).into_block());
     if rows.iter().any(|row| row.last_hop_outcomes.is_some()) {
         blocks.push(load_by_node_table(&rows));
     }
-    blocks.push(latency_table(run, &["node"], &rows, measure).into_block());
     if run.total.redirected > 0 {
         blocks.push(hint_block(
             "Latencies, and the filter by node, count a request at the node that it contacted \
@@ -175,6 +175,28 @@ pub(super) fn by_node_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
     blocks.extend(unused_note.map(hint_block));
     blocks.extend(overhead_mark_legend(run, &run.by_op_node, measure));
     blocks
+}
+
+/// One line for each node of each run. Empty unless a run has several nodes.
+pub(super) fn nodes_of_runs_table(
+    runs: &[&RunView],
+    styles: &[RunStyle],
+    measure: Measure,
+) -> Block {
+    const COLUMNS: [Statistic; 4] =
+        [Statistic::Successes, Statistic::P50, Statistic::P99, Statistic::ERRORS];
+    let mut rows = Vec::new();
+    for (run, style) in runs.iter().zip(styles).filter(|(run, _)| run.file.nodes.len() > 1) {
+        for row in run.by_node.iter().filter(|row| row.issued > 0) {
+            let names =
+                [Some(&style.name), row.node.as_ref()].into_iter().flatten().map(TableCell::from);
+            rows.push(
+                names.chain(COLUMNS.map(|column| value_cell(column, row, measure))).collect(),
+            );
+        }
+    }
+    let headers = ["run", "node"].map(text_column).into_iter().chain(COLUMNS.map(column_header));
+    DocumentTable::new("Latency by node", headers.collect(), rows).into_block()
 }
 
 fn load_by_node_table(rows: &[StatsRow]) -> Block {

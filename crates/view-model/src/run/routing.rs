@@ -1,5 +1,6 @@
 //! Where a run's clients sent their requests, and what the nodes did with them.
 
+use fwit_analysis::run::node_costs::NodeCosts;
 use fwit_analysis::run::view::{OperationKind, RunView};
 use fwit_plan::plan::FollowerReadMode;
 use fwit_plan::plan::Routing;
@@ -63,14 +64,7 @@ fn followers_forward_reads(plan: &PlanFile) -> bool {
 /// The mean number of cores that the leader has reported in the measured time.
 pub(crate) fn leader_cpu_cores(run: &RunView) -> Option<f64> {
     let leader = run.file.nodes.iter().find(|node| node.leads == Some(true))?;
-    let metrics = run.file.vitals.as_ref()?;
-    let readings = &metrics.nodes.iter().find(|series| series.node == leader.name)?.cpu;
-    let window = &run.file.window;
-    let is_measured =
-        |t_s: f64| t_s > window.warmup_s && t_s <= window.warmup_s + window.measured_s;
-    let readings = metrics.t_s.iter().zip(readings).filter(|(t_s, _)| is_measured(**t_s));
-    let cores = Vec::from_iter(readings.filter_map(|(_, cores)| *cores));
-    (!cores.is_empty()).then(|| cores.iter().sum::<f64>() / cores.len() as f64)
+    NodeCosts::new(&run.file).cores_of(&leader.name)
 }
 
 /// Where each client of a run sends its requests.

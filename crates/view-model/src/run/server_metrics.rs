@@ -1,6 +1,7 @@
 //! The charts and the figures of the metrics that the nodes report about themselves.
 
-use fwit_analysis::run::view::{NodeMetricSeries, ServerMetrics};
+use fwit_analysis::run::node_costs::NodeCosts;
+use fwit_analysis::run::view::{NamedMetricSeries, NodeMetricSeries, RunFile, ServerMetrics};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::LineChart;
@@ -9,8 +10,8 @@ use fwit_chart::number::AxisQuantity;
 use crate::charts::timeline_marks::TimelineMarks;
 use crate::charts::{OptionalChart, some_chart};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ServerMetric {
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum ServerMetric<'a> {
     /// CPU cores in use.
     Cpu,
     /// Resident memory.
@@ -18,12 +19,19 @@ pub(crate) enum ServerMetric {
     /// Threads or goroutines.
     Tasks,
     OpenFiles,
+    /// With the series of one of the nodes.
+    Further(&'a NamedMetricSeries),
 }
 
-impl ServerMetric {
-    /// All metrics, in the order of the view.
-    pub const ALL: [ServerMetric; 4] =
-        [ServerMetric::Cpu, ServerMetric::Memory, ServerMetric::Tasks, ServerMetric::OpenFiles];
+impl ServerMetric<'_> {
+    /// In the order of the view.
+    pub fn list(file: &RunFile) -> Vec<ServerMetric<'_>> {
+        let further = NodeCosts::new(file).further_metrics().into_iter().map(ServerMetric::Further);
+        [ServerMetric::Cpu, ServerMetric::Memory, ServerMetric::Tasks, ServerMetric::OpenFiles]
+            .into_iter()
+            .chain(further)
+            .collect()
+    }
 
     fn node_values(self, node: &NodeMetricSeries) -> &[Option<f64>] {
         match self {
@@ -31,16 +39,21 @@ impl ServerMetric {
             ServerMetric::Memory => &node.memory_bytes,
             ServerMetric::Tasks => &node.tasks,
             ServerMetric::OpenFiles => &node.open_files,
+            ServerMetric::Further(metric) => {
+                node.metrics.iter().find(|it| it.name == metric.name).map_or(&[], |it| &it.values)
+            }
         }
     }
 
-    fn chart_title(self) -> &'static str {
-        match self {
-            ServerMetric::Cpu => "CPU by node",
-            ServerMetric::Memory => "Memory by node",
-            ServerMetric::Tasks => "Threads or goroutines by node",
-            ServerMetric::OpenFiles => "Open files and sockets by node",
-        }
+    fn chart_title(self) -> String {
+        let name = match self {
+            ServerMetric::Cpu => "CPU",
+            ServerMetric::Memory => "Memory",
+            ServerMetric::Tasks => "Threads or goroutines",
+            ServerMetric::OpenFiles => "Open files and sockets",
+            ServerMetric::Further(metric) => &metric.name,
+        };
+        format!("{name} by node")
     }
 
     fn unit(self) -> &'static str {
@@ -49,6 +62,8 @@ impl ServerMetric {
             ServerMetric::Memory => "MB",
             ServerMetric::Tasks => "tasks",
             ServerMetric::OpenFiles => "files",
+            ServerMetric::Further(metric) if metric.is_counter => "per second",
+            ServerMetric::Further(_) => "",
         }
     }
 
@@ -63,12 +78,16 @@ impl ServerMetric {
     }
 
     /// With its unit.
-    pub fn label(self) -> &'static str {
+    pub fn label(self) -> String {
         match self {
-            ServerMetric::Cpu => "CPU, cores",
-            ServerMetric::Memory => "memory, MB",
-            ServerMetric::Tasks => "threads or goroutines",
-            ServerMetric::OpenFiles => "open files and sockets",
+            ServerMetric::Cpu => "CPU, cores".into(),
+            ServerMetric::Memory => "memory, MB".into(),
+            ServerMetric::Tasks => "threads or goroutines".into(),
+            ServerMetric::OpenFiles => "open files and sockets".into(),
+            ServerMetric::Further(metric) if metric.is_counter => {
+                format!("{} per second", metric.name)
+            }
+            ServerMetric::Further(metric) => metric.name.clone(),
         }
     }
 }
@@ -79,17 +98,18 @@ fn first_shown_reading(vitals: &ServerMetrics, marks: TimelineMarks) -> usize {
 
 /// The first, the last and the highest value of each line in the charts, with its node.
 pub(crate) fn summarize_server_metrics<'a>(
-    vitals: &'a ServerMetrics,
+    file: &'a RunFile,
     marks: TimelineMarks,
-) -> Vec<(ServerMetric, &'a str, [f64; 3])> {
+) -> Vec<(ServerMetric<'a>, &'a str, [f64; 3])> {
+    let Some(vitals) = &file.vitals else { return Vec::new() };
     let skipped = first_shown_reading(vitals, marks);
-    let summarize = |metric: ServerMetric, node: &'a NodeMetricSeries| {
+    let summarize = |metric: ServerMetric<'a>, node: &'a NodeMetricSeries| {
         let values = Vec::from_iter(metric.shown_values(node, skipped).flatten());
         let highest = values.iter().copied().reduce(f64::max)?;
         Some((metric, node.node.as_str(), [*values.first()?, *values.last()?, highest]))
     };
     let of_metric = |metric| vitals.nodes.iter().filter_map(move |node| summarize(metric, node));
-    ServerMetric::ALL.into_iter().flat_map(of_metric).collect()
+    ServerMetric::list(file).into_iter().flat_map(of_metric).collect()
 }
 
 /// A metric over the time of a run. `None` if no node reports it.
@@ -106,11 +126,11 @@ pub(crate) fn server_metric_chart(
     let x = vitals.t_s.iter().skip(first).copied().collect();
     let time = marks.time_axis();
     let y_axis = ChartAxis::linear(metric.unit(), AxisQuantity::Plain);
-    let mut chart = LineChart::new(metric.chart_title(), time, y_axis, x)?
+    let mut chart = LineChart::new(&metric.chart_title(), time, y_axis, x)?
         .with_x_start(marks.from_s.into())
         .with_y_from_zero(true)
         .with_annotations(marks.to_time_annotations());
-    for node in &vitals.nodes {
+    for node in vitals.nodes.iter().filter(|node| !metric.node_values(node).is_empty()) {
         chart = chart.with_series_from_values(&node.node, metric.shown_values(node, first))?;
     }
     Ok(some_chart(chart))
@@ -143,6 +163,7 @@ mod tests {
             memory_bytes,
             tasks: vec![None; n],
             open_files: vec![Some(7.0); n],
+            metrics: Vec::new(),
         };
         let vitals = ServerMetrics { t_s, nodes: vec![node] };
         run.file.vitals = Some(vitals);
@@ -165,7 +186,7 @@ mod tests {
         assert_eq!(drawn.legend()[0].label, "n2");
 
         let marks = TimelineMarks { from_s: 10, ..TimelineMarks::from_run(&run) };
-        let figures = summarize_server_metrics(run.file.vitals.as_ref().unwrap(), marks);
+        let figures = summarize_server_metrics(&run.file, marks);
         let rounded = figures.into_iter().map(|(metric, _, all)| (metric, all.map(f64::round)));
         assert_eq!(
             Vec::from_iter(rounded),

@@ -76,6 +76,7 @@ impl<'a> Comparison<'a> {
             is_of_pairs: true,
             by_clients: None,
             of_subject: None,
+            of_nodes: None,
         }
     }
 }

@@ -259,9 +259,23 @@ impl ProtocolCompiler {
         if compiled.path.has_placeholders() {
             self.add_problem("vitals.path", "has no key and no value: write it out");
         }
+        for (field, text) in spec.selectors() {
+            if let Err(message) = text.parse::<crate::protocol::MetricSelector>() {
+                self.add_problem(&format!("vitals.{field}"), message);
+            }
+        }
+        if spec.metrics.len() > MAX_FURTHER_METRICS {
+            self.add_problem(
+                "vitals.metrics",
+                format!("has too many: keep at most {MAX_FURTHER_METRICS}"),
+            );
+        }
         Some(compiled)
     }
 }
+
+/// A run keeps up to 2,000 readings of each, for every node.
+const MAX_FURTHER_METRICS: usize = 100;
 
 /// A pointer to a name of the leader. A condition that compares two values has one at either side.
 fn leader_id_pointer(spec: &LeaderDiscoverySpec) -> Option<&String> {

@@ -82,6 +82,10 @@ pub struct ServerMetricsSpec {
     /// A gauge of open files, sockets among them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub open_files: Option<String>,
+    /// Further metrics, by the names that results show. Each is a selector, such as
+    /// `grpc_server_handled_total{grpc_code!="OK"}`.
+    #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub metrics: std::collections::BTreeMap<String, String>,
 }
 
 /// A fault that can be injected.

@@ -13,6 +13,7 @@ use super::subject::name_of_passes;
 use super::{BASELINE, CANDIDATE, Compared, ONLY_ROW, Shape};
 use crate::comparison::change::{format_number, unit_label};
 use crate::comparison::figures::error_metric;
+use crate::document::node_costs::line_of_comparison;
 use crate::document::stats_table::value_cell;
 use crate::document::table::interval_column;
 use crate::document::{
@@ -244,6 +245,7 @@ pub(super) fn brief_blocks(compared: &Compared) -> Vec<Block> {
     let mut blocks = vec![with_endpoint_labels(table, &compared.labels)];
     blocks.extend(throughput_table(compared).map(DocumentTable::into_block));
     blocks.extend(stage_blocks(compared.input, &compared.figures));
+    blocks.extend(line_of_comparison(&compared.figures, compared.input.runs));
     let grouping = compared.grouping();
     if grouping.apart.len() <= MAX_RUNS_APART_IN_TEXT {
         blocks.extend(runs_apart_blocks(grouping, compared.input.measure));

@@ -26,16 +26,16 @@ use crate::charts::groups::ChartedGroups;
 use crate::charts::over_time::TimeCharts;
 use crate::comparison::changes::list_differences;
 use crate::comparison::compared_runs::{MAX_COMPARED_RUNS, MAX_NAMED_GROUPS};
-use crate::document::SectionLayout::{Folded, Main, Titled};
+use crate::document::SectionLayout::{self, Folded, Main, Titled};
 use crate::document::block::new_section;
 use crate::document::chart_blocks::{TAB_CHART_HEIGHT, annotated_charts_block};
 use crate::document::client_dots::clients_block;
 use crate::document::errors::error_messages_table;
 use crate::document::request_groups::{changed_headers_table, changes_table, dots_of_runs};
-use crate::document::stats_table::time_parts_section;
+use crate::document::stats_table::{nodes_of_runs_table, time_parts_section};
 use crate::document::{
     Block, ChartSync, DocumentTable, PageControl, Section, TableCell, TextStyle, charts_block,
-    cluster, hint_block, latency_groups, text_block, text_column, trend,
+    cluster, hint_block, latency_groups, node_costs, text_block, text_column, trend,
 };
 use crate::library::trend::RunTrend;
 use crate::page::view_state::ResultTab;
@@ -120,6 +120,7 @@ fn summary_sections(compared: &Compared, series: Option<&RunTrend>) -> Vec<Secti
     let tables = of_subject.into_iter().chain((!is_replaced).then_some(table)).chain(by_clients);
     let mut blocks = Vec::from_iter(tables.map(Block::Table));
     blocks.extend(stage_blocks(compared.input, &compared.figures));
+    blocks.extend(node_costs::line_of_comparison(&compared.figures, compared.input.runs));
     blocks.push(Block::Control(PageControl::PairOperations));
     blocks.extend(runs_apart_blocks(compared.grouping(), compared.input.measure));
     let mut sections =
@@ -152,13 +153,32 @@ fn leads_with_cluster(compared: &Compared) -> bool {
 }
 
 /// Repeats have other home nodes, so each group shows its first run.
-fn cluster_section(compared: &Compared) -> Section {
+fn first_runs<'a>(compared: &'a Compared) -> StyledRuns<'a> {
     let runs = compared.runs_of_first_row();
-    let StyledRuns { whole, mut styles, .. } = runs.without_repeats();
-    if whole.len() < runs.whole.len() {
-        styles.iter_mut().for_each(|style| style.name += ", first run");
+    let mut firsts = runs.without_repeats();
+    if firsts.whole.len() < runs.whole.len() {
+        firsts.styles.iter_mut().for_each(|style| style.name += ", first run");
     }
+    firsts
+}
+
+fn cluster_section(compared: &Compared) -> Section {
+    let StyledRuns { whole, styles, .. } = first_runs(compared);
     cluster::section_of_runs(&whole, &styles)
+}
+
+/// The latency by node, and what the nodes report about themselves.
+fn node_tables(compared: &Compared, layout: SectionLayout) -> Vec<Section> {
+    let StyledRuns { whole, styles, .. } = first_runs(compared);
+    let is_of_one_load = compared.shape != Shape::Sweep && styles.len() <= MAX_COMPARED_RUNS;
+    let by_node =
+        is_of_one_load.then(|| nodes_of_runs_table(&whole, &styles, compared.input.measure));
+    let reported = node_costs::table_of_comparison(&compared.figures);
+    vec![
+        new_section(layout, "nodes-asked", "Latency by node", Vec::from_iter(by_node))
+            .ignoring_selection(),
+        new_section(layout, "vitals", "Reported by the nodes", vec![reported]),
+    ]
 }
 
 fn distribution_sections(compared: &Compared) -> Vec<Section> {
@@ -181,7 +201,8 @@ fn node_sections(compared: &Compared) -> Vec<Section> {
     let means =
         new_section(Main, "means", "Selected nodes", vec![node_means_block(compared, &runs)]);
     let pictures = (!leads_with_cluster(compared)).then(|| cluster_section(compared));
-    [means].into_iter().chain(pictures).chain([clients_section(compared, &runs)]).collect()
+    let tables = node_tables(compared, Titled).into_iter();
+    tables.chain([means]).chain(pictures).chain([clients_section(compared, &runs)]).collect()
 }
 
 fn clients_section(compared: &Compared, runs: &StyledRuns) -> Section {
@@ -258,6 +279,10 @@ fn detail_sections(compared: &Compared) -> Vec<Section> {
     } else if compared.shape == Shape::Ranking {
         let tables = vec![operation_tables(compared)];
         sections.push(new_section(Folded, "operations", "By operation", tables));
+    }
+
+    if !list_tabs(compared).contains(&ResultTab::Nodes) {
+        sections.extend(node_tables(compared, Folded));
     }
 
     let runs = run_metadata_table(input.whole_runs, &input.names());

@@ -36,7 +36,7 @@ use crate::document::traffic::{browser_blocks, bytes_transferred_blocks};
 use crate::document::{
     Block, BuiltTabs, ChartSync, ColumnHeader, DocumentTable, PageControl, RowKind, RunFilters,
     Section, StatusNote, TableCell, TextStyle, charts_block, cluster, errors, hint_block,
-    latency_groups, number_column, part_blocks, text_block, text_column,
+    latency_groups, node_costs, number_column, part_blocks, text_block, text_column,
 };
 use crate::filter_names::OPERATION_KINDS;
 use crate::name_parts::is_part_of_name;
@@ -179,25 +179,28 @@ pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
         new_section(Main, "vitals", "Reported by the nodes", server_metrics),
         new_section(Folded, "node-states", "Nodes", node_status_blocks(whole, false))
             .ignoring_selection(),
-        new_section(Folded, "nodes-asked", "Latency by node", by_node).ignoring_selection(),
         new_section(Folded, "camps", "Latency groups", latency_groups::run_group_blocks(whole))
             .with_method(statistical_methods::GROUPS)
             .ignoring_selection(),
         new_section(Folded, "nodes", "Addresses and connections", vec![connections_table(whole)]),
     ];
-    picture.into_iter().chain(others).collect()
+    let layout = if whole.file.nodes.len() > 1 { Titled } else { Folded };
+    let table = new_section(layout, "nodes-asked", "Latency by node", by_node).ignoring_selection();
+    [table].into_iter().chain(picture).chain(others).collect()
 }
 
 fn server_metrics_blocks(run: &RunView, marks: TimelineMarks) -> Vec<Block> {
-    let charts = server_metrics::ServerMetric::ALL
+    let charts = server_metrics::ServerMetric::list(&run.file)
         .into_iter()
         .map(|vital| server_metrics::server_metric_chart(run.file.vitals.as_ref(), marks, vital));
-    let mut blocks = vec![charts_block(TAB_CHART_HEIGHT, ChartSync::Time, charts.collect())];
-    let figures =
-        run.file.vitals.iter().flat_map(|it| server_metrics::summarize_server_metrics(it, marks));
+    let mut blocks = vec![
+        node_costs::table_of_run(run),
+        charts_block(TAB_CHART_HEIGHT, ChartSync::Time, charts.collect()),
+    ];
+    let figures = server_metrics::summarize_server_metrics(&run.file, marks).into_iter();
     let rows = Vec::from_iter(figures.map(|(metric, node, values)| {
         let [first, last, highest] = values.map(|value| match value.fract() {
-            0.0 => format_integer(value as u64),
+            0.0 if value >= 0.0 => format_integer(value as u64),
             _ => format_three_significant_digits(value),
         });
         table_row![metric.label(), node, first, last, highest]
@@ -313,6 +316,7 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun, built: BuiltTabs) 
     blocks.extend(flow_blocks(selected));
     if selection.is_whole_run() {
         blocks.extend(part_blocks(whole));
+        blocks.extend(node_costs::line_of_run(whole));
         // A table of the checks has them already.
         let met = met_thresholds(&whole.file.checks).filter(|_| checks_table(whole).is_none());
         blocks.extend(met.map(|check| Block::Check(check.status, describe_check(check))));
