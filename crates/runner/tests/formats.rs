@@ -171,6 +171,39 @@ fn each_version_of_a_plan_or_protocol_is_read_as_the_current_one() {
 }
 
 #[test]
+fn stored_plans_and_runs_keep_their_routing() {
+    let mut plans = Vec::new();
+    for run in [fixture!("run-1.json"), fixture!("run-2.json.gz"), fixture!("run-3.json.gz")] {
+        plans.push(run::read_run_with_view(run).unwrap().0.plan);
+    }
+    for plan in [fixture!("plan-1.json"), fixture!("plan-2.json"), fixture!("plan-6.json")] {
+        plans.push(serialization::to_plan_file(&serialization::parse_plan(as_utf8(plan)).unwrap()));
+    }
+    // Each combination of the three fields that an earlier release accepted.
+    for (is_disabled, sends_to_leader, read_from, expected) in [
+        (false, false, None, "sticky sticky"),
+        (false, true, None, "leader leader"),
+        (true, false, None, "home home"),
+        (true, true, None, "home home"),
+        (false, false, Some("home"), "home leader"),
+        (false, true, Some("leader"), "leader leader"),
+        (false, true, Some("followers"), "followers leader"),
+        (false, false, Some("nearest"), "nearest leader"),
+    ] {
+        for plan in plans.iter().filter(|plan| plan.has_leader()) {
+            let mut stored = serde_json::json!(plan);
+            stored["disable_leader_stickiness"] = is_disabled.into();
+            stored["send_to_leader"] = sends_to_leader.into();
+            stored["read_from"] = read_from.into();
+            let stored: serialization::PlanFile = serde_json::from_value(stored).unwrap();
+            for routing in [stored.routing(), stored.with_defaults().routing()] {
+                assert_eq!(format!("{} {}", routing.reads(), routing.writes()), expected);
+            }
+        }
+    }
+}
+
+#[test]
 fn an_older_benchmark_keeps_its_differences() {
     let (_, view) = experiment::read_and_analyze_experiment(fixture!("experiment-4.json")).unwrap();
     assert!(view.judged.primaries().any(|m| m.tests.difference.is_some()));

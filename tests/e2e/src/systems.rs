@@ -142,23 +142,24 @@ impl EtcdCluster {
     /// Number of successful calls of a gRPC method, summed over all members. It includes calls
     /// through the JSON gateway.
     pub fn successful_grpc_calls(&self, method: &str) -> Result<u64> {
-        let mut sum = 0.0;
-        for i in 0..3 {
-            let url = format!("http://127.0.0.1:{}/metrics", self.port + i);
-            let text = self.client.get(url).send()?.text()?;
-            let matches_method = |name: &str| {
-                name.starts_with("grpc_server_handled_total")
-                    && name.contains("grpc_code=\"OK\"")
-                    && name.contains(&format!("grpc_method=\"{method}\""))
-            };
-            let metrics = parse_prometheus_metrics(&text)?;
-            sum += metrics
-                .iter()
-                .filter(|(name, _)| matches_method(name))
-                .map(|(_, n)| n)
-                .sum::<f64>();
-        }
-        Ok(sum as u64)
+        Ok(self.successful_grpc_calls_by_member(method)?.iter().sum())
+    }
+
+    pub fn successful_grpc_calls_by_member(&self, method: &str) -> Result<Vec<u64>> {
+        let method = format!("grpc_method=\"{method}\"");
+        self.metric_by_member(&["grpc_server_handled_total", "grpc_code=\"OK\"", &method])
+    }
+
+    /// Each member's sum of the series whose name and labels contain all `parts`.
+    pub fn metric_by_member(&self, parts: &[&str]) -> Result<Vec<u64>> {
+        let sum_at = |member: u16| {
+            let url = format!("http://127.0.0.1:{}/metrics", self.port + member);
+            let metrics = parse_prometheus_metrics(&self.client.get(url).send()?.text()?)?;
+            let selected =
+                metrics.iter().filter(|(name, _)| parts.iter().all(|it| name.contains(it)));
+            Ok(selected.map(|(_, value)| value).sum::<f64>() as u64)
+        };
+        (0..3).map(sum_at).collect()
     }
 
     /// Sends SIGKILL to a member.

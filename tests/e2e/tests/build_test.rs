@@ -6,4 +6,4 @@ mod daily_loop;
 mod drafts;
 mod flow_loads;
 mod identities;
-mod start;
+pub mod start;

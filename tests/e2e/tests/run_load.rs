@@ -4,6 +4,7 @@ mod cluster_picture;
 mod engine;
 pub mod load;
 mod recovery;
+mod routing;
 mod soak;
 mod streams;
 mod vitals;

@@ -9,7 +9,6 @@ use serde_json::{Value, json};
 
 use super::address_list::{AddressListEntry, parse_address_list};
 use super::duration::{parse_duration_to_millis, parse_duration_to_seconds, parse_rate_per_second};
-use super::routing::{READ_FROM_FIELD, WRITE_TO_FIELD};
 use crate::url_parts::has_scheme;
 
 /// The sections of the form.
@@ -21,6 +20,13 @@ pub const SECTION_KEYS: &str = "Keys, events, seed";
 /// The load models.
 pub const CLOSED_MODEL: &str = "closed";
 pub const OPEN_MODEL: &str = "open";
+
+pub const READ_FROM_FIELD: &str = "read_from";
+pub const WRITE_TO_FIELD: &str = "write_to";
+pub(super) const SEND_TO_LEADER_FIELD: &str = "send_to_leader";
+/// The saved names of the fields that spell a routing.
+pub const ROUTING_FIELDS: [&str; 4] =
+    ["disable_leader_stickiness", READ_FROM_FIELD, WRITE_TO_FIELD, SEND_TO_LEADER_FIELD];
 
 /// The option that leaves a field out of the file.
 pub const NO_CHOICE: &str = "none";
@@ -50,7 +56,7 @@ static FIELDS: [PlanField; 32] = [
     .with_description(
         "When true, clients keep sending to their own node, and are redirected each time.",
     ),
-    PlanField::new("send_to_leader", "Send to the leader", Switch)
+    PlanField::new(SEND_TO_LEADER_FIELD, "Send to the leader", Switch)
         .with_default("false")
         .with_description(
             "When true, sticky clients send everything to the leader that the nodes name, \
@@ -606,7 +612,7 @@ mod tests {
                         field.path
                     );
                 }
-                if crate::plan::ROUTING_FIELDS.contains(&&*field.path) {
+                if ROUTING_FIELDS.contains(&&*field.path) {
                     continue;
                 }
                 let text = draft.field_text(&field.path).expect("a text");
@@ -634,7 +640,7 @@ mod tests {
             };
             let kind = match field.kind {
                 Text | Nodes => "text".into(),
-                PlanFieldKind::Target => "[target](../concepts.md#read-routing)".into(),
+                PlanFieldKind::Target => "[target](../concepts.md#routing)".into(),
                 Switch => "true, false".into(),
                 Choice(all) => all
                     .iter()

@@ -93,6 +93,7 @@ fn cluster_with_scaled_latencies(factor: f64, drifting: bool) -> SimCluster {
         jitter_ms: jitter_ms * factor,
     };
     let node = SimNode {
+        stall: None,
         name: String::new(),
         distance: delay(0.5, 0.2),
         read: service(1.0, 0.5),

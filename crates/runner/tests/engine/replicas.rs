@@ -147,6 +147,7 @@ const ITEMS_PROTOCOL: &str = r#"{ "title": "Items", "operations": [
 fn items_protocol_plan() -> Plan {
     let mut plan = quick_plan();
     plan.cluster.protocol = protocol::parse_protocol("custom", ITEMS_PROTOCOL).unwrap().into();
+    plan.routing = fwit_plan::plan::Routing::HOME;
     plan.mix = vec![("put".into(), 1), ("get".into(), 1)];
     plan.switches.verify = true;
     plan.subscribers = 0;

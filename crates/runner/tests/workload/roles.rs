@@ -5,7 +5,7 @@ use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::problem::RunProblem;
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{Measure, Percentile};
-use fwit_plan::plan::ReadRouting;
+use fwit_plan::plan::{Routing, Target};
 use fwit_run_file::checks::overall_status;
 
 use super::*;
@@ -43,21 +43,37 @@ fn three_members(status: u16) -> RestApi {
     api
 }
 
+/// etcd, as if its followers forwarded `get`.
+fn forwarding_scenario(more: &Value) -> Scenario {
+    let mut scenario = etcd_scenario(&["n1", "n2", "n3"], more);
+    let mut protocol =
+        fwit_plan::protocol::built_in_protocol("etcd").unwrap().source_file().clone();
+    protocol.operations.iter_mut().for_each(|operation| operation.confirmed = false);
+    scenario.plan["cluster"]["protocol"] = "custom".into();
+    *scenario.protocol() = json!(protocol);
+    scenario
+}
+
 #[test]
 fn with_a_routing_the_default_mix_reads_locally_and_a_chosen_read_is_named_as_sent() {
-    for (mix, label, read) in [
-        (json!({}), "reads from followers", "get_serializable"),
-        (json!({ "get_serializable": 3, "put": 1 }), "reads from followers", "get_serializable"),
-        (json!({ "get": 3, "put": 1 }), "reads sent to followers", "get"),
+    for (is_forwarded, mix, label, read) in [
+        (true, json!({}), "local reads from followers", "get_serializable"),
+        (true, json!({ "get": 3, "put": 1 }), "reads sent to followers", "get"),
+        (false, json!({ "get": 3, "put": 1 }), "reads from followers", "get"),
     ] {
         let more = json!({ "read_from": "followers", "mix": mix });
-        let scenario = etcd_scenario(&["n1", "n2", "n3"], &more);
-        assert!(scenario.prepare().0.with_generated_name_if_unnamed().name.contains(label));
+        let scenario = if is_forwarded {
+            forwarding_scenario(&more)
+        } else {
+            etcd_scenario(&["n1", "n2", "n3"], &more)
+        };
+        let name = scenario.prepare().0.with_generated_name_if_unnamed().name;
+        assert_eq!(name, format!("6 clients, {label}, 3 nodes"));
 
         let file = scenario.run(&three_members(200)).unwrap();
         let reads = file.used_operations().filter(|op| op.name.starts_with("get"));
         assert_eq!(Vec::from_iter(reads.map(|op| op.name.as_str())), [read]);
-        assert_eq!(file.plan.describe_forwarded_read().is_some(), read == "get");
+        assert_eq!(file.plan.describe_forwarded_read().is_some(), is_forwarded && read == "get");
         assert_check(&file, CheckKind::LoadCompleted, CheckStatus::Passed, "as planned");
     }
 }
@@ -73,7 +89,7 @@ fn reads_that_miss_their_routing_leave_the_run_unchecked() {
 #[test]
 fn a_comparison_pairs_the_local_read_with_the_earlier_one() {
     let mix = json!({ "mix": { "get": 3, "put": 1 } });
-    let mut scenario = etcd_scenario(&["n1", "n2", "n3"], &mix);
+    let mut scenario = forwarding_scenario(&mix);
     let before = build_run_view(&scenario.run(&three_members(200)).unwrap());
     let routed = scenario.prepare().0.with_routing(Routing::from_reads(Target::Followers));
     scenario.plan = json!(serialization::to_plan_file(&routed));

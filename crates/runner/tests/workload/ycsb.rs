@@ -13,6 +13,7 @@ fn the_presets_fit_every_built_in_protocol() {
         {
             let mut plan = preset_plan(preset).unwrap();
             plan.cluster.protocol = built_in_protocol(name).unwrap();
+            plan.routing = fwit_plan::plan::Routing::HOME;
             plan.mix = preset_mix_for_protocol(preset, &plan.cluster.protocol).unwrap();
             let mut used: Vec<u32> =
                 plan.mix.iter().map(|(_, weight)| *weight).filter(|weight| *weight > 0).collect();

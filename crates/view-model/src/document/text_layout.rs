@@ -2,9 +2,9 @@
 
 use fwit_quantities::units::capitalize;
 
+use super::Document;
 use super::block::{Block, Section, TextStyle, hint_block};
 use super::rough_legend::add_rough_value_legend;
-use super::{Document, DocumentTable};
 use crate::page::view_state::ResultTab;
 
 /// Separates the names in the title of a comparison.
@@ -77,12 +77,14 @@ impl Document {
         let tiles =
             Block::Tiles(self.board.iter().flat_map(|column| column.tiles.clone()).collect());
         let figures = (!self.brief.is_empty()).then(|| {
-            let is_in_brief = |table: &DocumentTable| {
-                self.brief.iter().any(|shown| matches!(shown, Block::Table(it) if it == table))
+            let is_in_brief = |block: &Block| {
+                self.brief.iter().any(|shown| match (shown, block) {
+                    (Block::Table(shown), Block::Table(table)) => shown == table,
+                    (Block::Text(_, shown), Block::Text(_, text)) => shown == text,
+                    _ => false,
+                })
             };
-            let further = self
-                .summary_blocks()
-                .filter(|it| !matches!(it, Block::Table(table) if is_in_brief(table)));
+            let further = self.summary_blocks().filter(|it| !is_in_brief(it));
             ("Figures".into(), [tiles].into_iter().chain(further).collect())
         });
         let others = self

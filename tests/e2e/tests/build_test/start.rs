@@ -139,7 +139,7 @@ fn the_first_example_shows_the_trade_off_and_a_third_run_reads_from_followers() 
 }
 
 /// The runs that the page shows, by the ids in its address.
-fn shown_runs(browser: &Browser) -> Vec<Value> {
+pub fn shown_runs(browser: &Browser) -> Vec<Value> {
     let script = "const ids = location.hash.split('?')[0].split('/').slice(2).join().split(',');
         return Promise.all(ids.map((id) => fwit.run(id)));";
     browser.eval(script, &[]).unwrap().as_array().unwrap().clone()

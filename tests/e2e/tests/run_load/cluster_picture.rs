@@ -133,6 +133,11 @@ fn other_loads_name_a_winner_and_its_load() {
     let page = PageServer::serve().unwrap();
     let browser = open_saved_example(&page);
     click_button(&browser, "Try at other loads");
+    assert!(text_of(&browser, "#start-sentence").starts_with("12 runs"));
+    crate::support::clicks::choose(&browser, "Other");
+    let followers = "[...document.querySelectorAll('.routings label')].find((it) => it.innerText === 'Reads from followers')";
+    wait(&browser, followers);
+    browser.eval(&format!("{followers}.click();"), &[]).unwrap();
     assert!(
         text_of(&browser, "#start-sentence")
             .starts_with("18 runs, 2 min 42 s of load. Up to 48 clients.")
