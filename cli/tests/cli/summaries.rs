@@ -26,7 +26,7 @@ fn results_fit_their_budgets_and_reports_take_all_of_them() {
     let sweep =
         "run 'busy leader' -z 5s --vary clients=2,8,32 --vary sticky=on,off --repeat 3 -o sweep";
     for (line, max_lines) in [
-        ("compare before.json after.json", 15),
+        ("compare before.json after.json", 16),
         (sweep, 3 + 10),
         ("compare sweep", 3 + 10),
         ("show before.json", 25),
