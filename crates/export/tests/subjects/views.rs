@@ -434,9 +434,12 @@ fn a_report_has_the_enlarged_chart_with_its_keys_and_its_range() {
     let state = ResultViewState { enlarged: Some(view), ..ResultViewState::default() };
     let [plain, enlarged] = [document.clone(), document.as_viewed(&state)]
         .map(|it| fwit_export::render_html_report(&it));
-    for part in ["Write latency over time: change", "within noise", "successful requests"] {
+    for part in ["Write latency over time: change", "within noise"] {
         assert!(enlarged.contains(part) && !plain.contains(part), "{part}");
     }
+    // The notes of rough percentiles have these words too.
+    let [before, after] = [&plain, &enlarged].map(|it| it.matches("successful requests").count());
+    assert!(after > before, "{before}, {after}");
     assert!(
         plain.contains("Read latency over time") && !enlarged.contains("Read latency over time")
     );
