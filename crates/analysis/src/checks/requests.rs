@@ -256,7 +256,7 @@ fn find_problem<'a>(file: &'a RunFile, node: &NodeRecord) -> Option<NodeProblem<
     let has_never_responded = is_unresponsive(file, node);
     if errors == 0 {
         // A follower may get no request because the clients stick to the leader.
-        let is_unused = !file.plan.has_leader() && !node.discovered;
+        let is_unused = !file.plan.has_leader() && !node.discovered && !file.routes_around(node);
         let unused = is_unused.then_some(NodeProblem::Unused);
         return has_never_responded.then_some(NodeProblem::NeverResponded).or(unused);
     }

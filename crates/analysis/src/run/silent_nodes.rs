@@ -90,6 +90,8 @@ pub(crate) fn is_unresponsive(file: &RunFile, node: &NodeRecord) -> bool {
     let mut of_node = file.counts.iter().filter(|entry| entry.node == node.name);
     node.status_requests > 0
         && node.rtt_us.is_none()
+        // Without a leader, nothing but the load may measure a round trip.
+        && (file.plan.has_leader() || !file.routes_around(node))
         && file.nodes.iter().any(|other| other.rtt_us.is_some())
         && of_node.all(|entry| entry.counts.successes() == 0)
 }

@@ -19,7 +19,10 @@ fn shares(target: &str, load: &Value, (status, delay_ms): (u16, u64)) -> [f64; 3
     scenario.plan["load"] = load.clone();
     scenario.plan["cleanup"] = false.into();
     scenario.plan["read_from"] = target.into();
-    scenario.run(&api).unwrap();
+    let file = scenario.run(&api).unwrap();
+    if status == 200 {
+        assert_check(&file, CheckKind::Nodes, CheckStatus::Passed, "had successful requests");
+    }
     let state = api.state();
     let requests = state.requests_to("GET", "/list");
     ["a", "b", "c"].map(|node| {
