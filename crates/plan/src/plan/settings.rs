@@ -62,8 +62,8 @@ impl Setting {
         Setting { name: name.trim().into(), value: value.trim().into() }
     }
 
-    /// One setting for each of its comma-separated values. Commas inside JSON values don't
-    /// separate.
+    /// One setting for each of its comma-separated values. Commas inside JSON values and brackets
+    /// don't separate.
     pub fn split_values(&self) -> Vec<Setting> {
         if self.value.contains(['[', '{', '"'])
             && let Ok(values) =
@@ -75,7 +75,16 @@ impl Setting {
             };
             return values.iter().map(to_setting).collect();
         }
-        self.value.split(',').map(|value| Setting::new(&self.name, value)).collect()
+        let mut depth = 0_u32;
+        let separates = |character| {
+            match character {
+                '[' => depth += 1,
+                ']' => depth = depth.saturating_sub(1),
+                _ => {}
+            }
+            character == ',' && depth == 0
+        };
+        self.value.split(separates).map(|value| Setting::new(&self.name, value)).collect()
     }
 
     /// Whether it sets the field with this short name.
@@ -273,6 +282,15 @@ mod tests {
     use super::*;
     use crate::plan::spellings::saved_path;
     use crate::plan::{PlanDraft, preset_plan};
+
+    #[test]
+    fn a_list_in_brackets_is_one_value() {
+        let values = Setting::new("read_from", "followers,[n1, n2],n3").split_values();
+        assert_eq!(
+            Vec::from_iter(values.iter().map(|it| &it.value)),
+            ["followers", "[n1, n2]", "n3"]
+        );
+    }
 
     #[test]
     fn files_settings_and_the_form_read_durations_and_rates_alike() {
