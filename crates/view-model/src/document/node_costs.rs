@@ -2,7 +2,6 @@
 
 use fwit_analysis::judgement::{Metric, Statistic};
 use fwit_analysis::run::node_costs::{NodeCosts, NodeFigure};
-use fwit_analysis::run::run_counts::RunCount;
 use fwit_analysis::run::view::RunView;
 use fwit_quantities::ratio::format_ratio_short;
 use fwit_quantities::statistic::NodeStatistic;
@@ -11,6 +10,7 @@ use fwit_quantities::units::{capitalize, format_three_significant_digits};
 use super::table::table_row;
 use super::{Block, DocumentTable, number_column, text_block, text_column};
 use crate::comparison::figures::Figures;
+use crate::run::subscribers::has_delivered_all_events;
 
 /// The line has no room for more of a protocol's own metrics.
 const MAX_PARTS: usize = 6;
@@ -27,12 +27,8 @@ fn describe_figure(statistic: NodeStatistic, name: &str, value: &str) -> Option<
 
 /// Lost events have their caveat.
 fn finish_line(mut parts: Vec<String>, runs: &[&RunView]) -> Option<Block> {
-    let has_all_events = |run: &&RunView| {
-        RunCount::EventsLost.value_in(run) == Some(0.0)
-            && run.file.subscribers.list.iter().all(|it| it.received > 0 && it.disconnects == 0)
-    };
     parts.truncate(MAX_PARTS);
-    if !runs.is_empty() && runs.iter().all(has_all_events) {
+    if !runs.is_empty() && runs.iter().all(|run| has_delivered_all_events(run)) {
         let text = "no event lost";
         parts.push(if parts.is_empty() { capitalize(text) } else { text.into() });
     }
@@ -41,6 +37,15 @@ fn finish_line(mut parts: Vec<String>, runs: &[&RunView]) -> Option<Block> {
 
 /// `None` if nothing of it was measured.
 pub(super) fn line_of_run(run: &RunView) -> Option<Block> {
+    finish_line(describe_costs(run), &[run])
+}
+
+/// For a summary that has its own line on events.
+pub(super) fn line_without_events(run: &RunView) -> Option<Block> {
+    finish_line(describe_costs(run), &[])
+}
+
+fn describe_costs(run: &RunView) -> Vec<String> {
     let costs = NodeCosts::new(&run.file);
     let describe = |NodeFigure { statistic, name, value }| {
         let text = describe_figure(statistic, &name, &format_three_significant_digits(value))?;
@@ -55,7 +60,7 @@ pub(super) fn line_of_run(run: &RunView) -> Option<Block> {
     let wanted = protocol.iter().flat_map(|it| &it.vitals).flat_map(|it| it.metrics.keys());
     let missing = wanted.filter(|name| reported.iter().all(|series| series.name != **name));
     parts.extend(missing.map(|name| format!("“{name}” not reported by any node")));
-    finish_line(parts, &[run])
+    parts
 }
 
 /// It has both values of a pair, and otherwise their range.

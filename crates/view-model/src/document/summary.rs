@@ -112,6 +112,7 @@ fn figure_blocks(run: &RunView) -> Vec<Block> {
     let nodes =
         node_status_blocks(run, false).into_iter().flat_map(|block| block.to_label_value_pairs());
     blocks.extend(nodes.map(|(name, text)| text_block(format!("{name}: {text}"))));
+    blocks.extend(super::node_costs::line_without_events(run));
     if !run.file.errors.is_empty() {
         blocks.push(error_messages_table(&Vec::from_iter(&run.file.errors), 0));
         blocks.extend(advice_for_run(&run.file).into_iter().map(text_block));

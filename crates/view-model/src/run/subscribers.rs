@@ -32,6 +32,10 @@ pub(crate) fn event_delivery_summary(run: &RunView) -> Option<DeliverySummary> {
     Some(DeliverySummary { line, has_problem })
 }
 
+pub(crate) fn has_delivered_all_events(run: &RunView) -> bool {
+    matches!(EventLoss::find(&run.file.subscribers), EventLoss::NothingLost)
+}
+
 /// What a run shows about the loss of events.
 enum EventLoss {
     NothingAcknowledged,

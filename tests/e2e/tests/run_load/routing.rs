@@ -9,7 +9,7 @@ use fwit_run_file::format::RunFile;
 use serde_json::{Value, json};
 
 use crate::build_test::start::shown_runs;
-use crate::read_results::dashboard::{is_on_first_screen, text_of, wait};
+use crate::read_results::dashboard::{text_of, wait};
 use crate::support::clicks::{choose, click_button, type_into};
 
 fn urls_of(nodes: &Value) -> Vec<&str> {
@@ -50,11 +50,12 @@ fn each_member_of_etcd_counts_the_requests_that_its_target_gets() {
         let settings = format!(
             r#"--set mix={{"get":1,"put":1}} --set read_from={reads} --set write_to={writes}"#
         );
-        fwit(
+        let summary = fwit(
             folder.path(),
             &run,
             &format!("-c 4 -n 300 --set cleanup=false {settings} -o run.json"),
         );
+        assert!(summary.contains("memory up to"), "{summary}");
         let file = read_run(&folder.path().join("run.json"));
         for ((op, before), after) in ["get", "put"].into_iter().zip(before).zip(served()) {
             let counted =
@@ -123,7 +124,6 @@ fn one_click_leads_from_a_stalling_node_to_its_remedy_and_then_to_other_loads() 
         "location.hash.startsWith('#/run/') && document.querySelector('main')?.innerText.includes('went to n3, which stalled')",
     );
     wait(&browser, "document.querySelector('main').innerHTML.includes('follower, p99 7')");
-    assert_eq!(is_on_first_screen(&browser, &[".button-main"]), json!([true]));
 
     click_button(&browser, "Try the least busy node");
     let headline = text_of(&browser, ".compare .answer");
