@@ -333,12 +333,7 @@ impl RunFile {
     /// Whether its routing names other nodes than this one for all of its operations.
     pub fn routes_around(&self, node: &NodeRecord) -> bool {
         let routing = self.plan.routing();
-        let mut targets =
-            self.used_operations()
-                .map(|op| {
-                    if op.kind == OperationKind::Read { routing.reads() } else { routing.writes() }
-                })
-                .peekable();
+        let mut targets = self.used_operations().map(|op| routing.target_of(op.kind)).peekable();
         targets.peek().is_some()
             && targets.all(|it| matches!(it, fwit_plan::plan::Target::Nodes(names) if !names.contains(&node.name)))
     }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 pub(super) use self::spelling::validate_routing;
 pub use self::target::Target;
+use crate::protocol::OperationKind;
 
 pub const STICKY: &str = "sticky";
 pub const NOT_STICKY: &str = "not sticky";
@@ -87,6 +88,10 @@ impl Routing {
 
     pub fn writes(&self) -> &Target {
         &self.writes
+    }
+
+    pub fn target_of(&self, kind: OperationKind) -> &Target {
+        if kind == OperationKind::Read { &self.reads } else { &self.writes }
     }
 
     pub fn names_reads(&self) -> bool {

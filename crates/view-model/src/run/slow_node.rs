@@ -12,7 +12,7 @@ use super::ranking::names_slow_requests;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SlowNode<'a> {
     pub node: &'a NodeRecord,
-    has_slow_reads: bool,
+    kind: OperationKind,
 }
 
 impl<'a> SlowNode<'a> {
@@ -22,8 +22,8 @@ impl<'a> SlowNode<'a> {
         let term = explanation.condition.iter().find(|term| term.attribute == Attribute::Node)?;
         let Test::OneOf(names) = &term.test else { return None };
         let node = run.file.nodes.iter().find(|node| *names == [node.name.as_str()])?;
-        let has_slow_reads = run.ops.contains(&(explanation.op.clone(), OperationKind::Read));
-        names_slow_requests(run).then_some(SlowNode { node, has_slow_reads })
+        let (_, kind) = run.ops.iter().find(|(op, _)| *op == explanation.op)?;
+        names_slow_requests(run).then_some(SlowNode { node, kind: *kind })
     }
 
     /// `p99 872 ms`, or its slowest request if it has too few for that.
@@ -43,9 +43,7 @@ pub fn plan_avoiding_slow_node(run: &RunView) -> Option<Plan> {
     let plan = plans_of(&[run])?.pop()?;
     let writes = if plan.routing.writes().is_leader() { Target::Leader } else { Target::LeastBusy };
     let routing = Routing::new(Target::LeastBusy, writes);
-    let target_of: fn(&Routing) -> &Target =
-        if slow.has_slow_reads { Routing::reads } else { Routing::writes };
-    let helps =
-        *target_of(&routing) == Target::LeastBusy && *target_of(&plan.routing) != Target::LeastBusy;
+    let seeks_least_busy = |routing: &Routing| *routing.target_of(slow.kind) == Target::LeastBusy;
+    let helps = seeks_least_busy(&routing) && !seeks_least_busy(&plan.routing);
     helps.then(|| plan.with_routing(routing))
 }

@@ -34,8 +34,16 @@ pub(super) fn find_cause_of_change<'a>(
     if let Some(difference) = find_other_requests(input, ranked, &runs) {
         return Some(difference);
     }
+    // Only a run that goes straight to the leader shows that this saves a hop.
+    let has_evidence = |cause: &SlownessCause| {
+        let SlownessCause::Forwarding(kind) = cause else { return true };
+        runs.iter()
+            .map(|run| run.file.plan.routing())
+            .any(|routing| routing.target_of(*kind).is_leader())
+    };
     let causes = Vec::from_iter(runs.iter().filter_map(|run| {
-        Some((*run, SlownessCause::find(run).filter(|cause| !cause.only_names_leader(run))?))
+        let cause = SlownessCause::find(run).filter(has_evidence);
+        Some((*run, cause.filter(|cause| !cause.only_names_leader(run))?))
     }));
     let forwarding = causes.iter().find(|(_, cause)| matches!(cause, SlownessCause::Forwarding(_)));
     if let Some((run, cause)) = forwarding {
