@@ -61,8 +61,11 @@ fn the_key_stays_at_the_gateway_and_a_redirect_names_the_leader() {
         assert!(memory > 1 && node.tasks.iter().flatten().count() > 1, "{node:?}");
     }
     let extra_status_requests = all.saturating_sub(3 * (polls + readings));
+    // Neither count has the search before the load, nor the poll and the scrape that the end cuts
+    // off. While requests are redirected, one node is also asked for the leader once per second.
+    let allowed = 3 * 3 + (file.window.warmup_s + file.window.measured_s).ceil() as u64 + 1;
     assert!(
-        extra_status_requests <= 12,
+        extra_status_requests <= allowed,
         "{extra_status_requests} status requests for {} refusals",
         view.total.redirected
     );
