@@ -4,6 +4,8 @@
 //! for the leader after a failure there. Without a leader, it leaves a node that does not respond
 //! until that node is back. Other targets choose a node for each request.
 
+mod node_choice;
+
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
@@ -11,11 +13,9 @@ use fwit_plan::plan::{Plan, Target};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
+use self::node_choice::NodeChoice;
 use super::node_loads::NodeLoads;
 use crate::cluster::node_health::NodeHealth;
-
-/// Nodes within this of the lowest round-trip time are the nearest: MongoDB's `localThresholdMS`.
-const LATENCY_WINDOW: Micros = Micros(15_000);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RoutePolicy {
@@ -105,68 +105,6 @@ impl LeaderLoss {
     }
 }
 
-/// The indexes of [`Route::choices`].
-const READS: usize = 0;
-const WRITES: usize = 1;
-
-/// Chooses the node for each of a client's reads, or for each of its writes.
-#[derive(Debug)]
-struct NodeChoice {
-    target: Target,
-    /// The target's own nodes, or else all of the plan.
-    nodes: Vec<u16>,
-    /// Counts the client's requests, to take the nodes in turn. Clients begin at different ones.
-    turn: usize,
-}
-
-impl NodeChoice {
-    /// `None` if the client keeps one node for this target.
-    fn new(plan: &Plan, target: &Target, client: u32) -> Option<NodeChoice> {
-        if target.is_leader() || plan.routing.stays_home() {
-            return None;
-        }
-        let all = &plan.cluster.nodes;
-        let index_of = |name: &String| Some(all.iter().position(|node| node.name == *name)? as u16);
-        let nodes = match target {
-            Target::Nodes(names) => names.iter().filter_map(index_of).collect(),
-            _ => (0..all.len() as u16).collect(),
-        };
-        Some(NodeChoice { target: target.clone(), nodes, turn: client as usize })
-    }
-
-    /// For a target that all clients share. If none of its nodes is available, all are.
-    fn choose_listed(&self, is_write: bool, cluster: ClusterView<'_>, now: Micros) -> Option<u16> {
-        let is_available = |node: &u16| cluster.node_health.is_available(*node, now);
-        let available = Vec::from_iter(self.nodes.iter().copied().filter(is_available));
-        let nodes = if available.is_empty() { &self.nodes } else { &available };
-        if self.target == Target::LeastBusy {
-            return cluster.node_loads.choose_less_busy(nodes, now);
-        }
-        Some(nodes[cluster.node_loads.next_turn(is_write).checked_rem(nodes.len())?])
-    }
-
-    /// For a target that prefers some nodes, and takes the others if those don't respond.
-    fn choose_preferred(
-        &mut self,
-        home: u16,
-        leader: Option<u16>,
-        mut nodes: Vec<(u16, Micros)>,
-    ) -> Option<u16> {
-        let lowest_rtt = nodes.iter().map(|(_, rtt)| *rtt).min().unwrap_or_default();
-        let is_preferred = |&(node, rtt): &(u16, Micros)| match self.target {
-            Target::Followers => Some(node) != leader,
-            Target::Nearest => rtt <= lowest_rtt + LATENCY_WINDOW,
-            _ => node == home,
-        };
-        if nodes.iter().any(is_preferred) {
-            nodes.retain(is_preferred);
-        }
-        let index = self.turn.checked_rem(nodes.len());
-        self.turn = self.turn.wrapping_add(1);
-        Some(nodes[index?].0)
-    }
-}
-
 /// Where one client sends its requests.
 #[derive(Debug)]
 pub struct Route {
@@ -213,7 +151,7 @@ impl Route {
     /// The leader that the client sticks to. If the protocol has no leader, the node that it uses
     /// instead of its home node. `None` if it keeps reading from its home node.
     pub fn sticky_node(&self) -> Option<u16> {
-        self.sticky_node.filter(|_| !self.chooses_by(&Target::Home, READS))
+        self.sticky_node.filter(|_| !self.reads_from(&Target::Home))
     }
 
     /// The node for the next request, unless one is chosen for it.
@@ -226,13 +164,13 @@ impl Route {
         self.last_read_node.unwrap_or(self.target())
     }
 
-    fn chooses_by(&self, target: &Target, kind: usize) -> bool {
-        self.choices[kind].as_ref().is_some_and(|choice| choice.target == *target)
+    fn reads_from(&self, target: &Target) -> bool {
+        matches!(&self.choices, [Some(reads), _] if reads.target == *target)
     }
 
     /// Whether its requests must be counted in [`NodeLoads`].
     pub(super) fn seeks_least_busy(&self) -> bool {
-        [READS, WRITES].into_iter().any(|kind| self.chooses_by(&Target::LeastBusy, kind))
+        self.choices.iter().flatten().any(|choice| matches!(choice.target, Target::LeastBusy))
     }
 
     /// The node for a request, which then waits for no search. `None` if it goes to the target.
@@ -325,7 +263,7 @@ impl Route {
             health.record_failure(end.node, end.at);
         }
         let is_round_trip = end.has_response && !end.was_redirected;
-        if is_round_trip && !health.is_polled() && self.chooses_by(&Target::Nearest, READS) {
+        if is_round_trip && !health.is_polled() && self.reads_from(&Target::Nearest) {
             health.record_status(end.node, end.latency);
         }
         if self.seeks_least_busy() && end.outcome.is_success() {

@@ -4,6 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::plan::NodeConfig;
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(from = "WrittenTarget", into = "WrittenTarget")]
@@ -63,6 +65,14 @@ impl Target {
             Target::Followers | Target::Nearest | Target::RoundRobin | Target::LeastBusy => true,
             Target::Nodes(names) => names.len() > 1,
         }
+    }
+
+    /// The positions in `nodes` of those that it names, or else of all.
+    pub fn node_indexes(&self, nodes: &[NodeConfig]) -> Vec<u16> {
+        let Target::Nodes(names) = self else { return (0..nodes.len() as u16).collect() };
+        let index_of =
+            |name: &String| Some(nodes.iter().position(|node| node.name == *name)? as u16);
+        names.iter().filter_map(index_of).collect()
     }
 
     pub(super) fn needs_leader(&self) -> bool {
