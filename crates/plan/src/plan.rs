@@ -110,6 +110,11 @@ impl Plan {
         self.has_cleanup() || self.cluster.protocol.source_file().has_teardown()
     }
 
+    /// The indexes of the nodes that its routing may send writes to.
+    pub fn nodes_for_writes(&self) -> Vec<u16> {
+        self.routing.writes().node_indexes(&self.cluster.nodes)
+    }
+
     /// Whether each client has its own key, login, cookies or row of a data file.
     pub fn has_identity_per_client(&self) -> bool {
         self.cluster.protocol.source_file().has_client_state()

@@ -110,7 +110,7 @@ impl<'a, T: Transport, C: Clock> LeaderSearch<'a, T, C> {
         self.routing.members.count_at(0).is_some()
     }
 
-    /// The leader, or else a node that responds.
+    /// The leader, or else a node that responds and that the routing allows for writes.
     pub(crate) async fn find_node_for_writes(&self) -> u16 {
         let leader = match self.protocol.supports_leader_discovery() {
             true => self.find_leader(self.clock.now()).await,
@@ -118,9 +118,20 @@ impl<'a, T: Transport, C: Clock> LeaderSearch<'a, T, C> {
         };
         match leader {
             Some(leader) => leader,
-            None if self.plan.cluster.nodes.len() == 1 => 0,
-            None => self.probe.find_reachable_nodes().await.first().copied().unwrap_or_default(),
+            None => self.find_writable_nodes().await.first().copied().unwrap_or_default(),
         }
+    }
+
+    /// The nodes that the routing allows for writes. If some of them respond, only those.
+    pub(crate) async fn find_writable_nodes(&self) -> Vec<u16> {
+        let mut nodes = self.plan.nodes_for_writes();
+        if nodes.len() > 1 {
+            let reachable = self.probe.find_reachable_nodes().await;
+            if nodes.iter().any(|node| reachable.contains(node)) {
+                nodes.retain(|node| reachable.contains(node));
+            }
+        }
+        nodes
     }
 
     /// The next node for a request that `from` redirected, or rejected because it is not the

@@ -10,7 +10,6 @@ use fwit_run_file::workload::CleanupResult;
 
 use super::state::Identity;
 use crate::cluster::leader_search::LeaderSearch;
-use crate::cluster::node_probe::NodeProbe;
 use crate::environment::{Clock, Transport};
 use crate::run_state::SharedRunState;
 use crate::workload::session::UnmeasuredTask;
@@ -32,7 +31,6 @@ pub(crate) struct ClientLifecycle<'a, T, C> {
     setup_records: SetupRecords<'a>,
     steps: StepSender<'a, T, C>,
     leader_search: LeaderSearch<'a, T, C>,
-    probe: NodeProbe<'a, T, C>,
 }
 
 impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
@@ -42,7 +40,6 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
             setup_records: SetupRecords::new(run),
             steps: StepSender::new(run),
             leader_search: LeaderSearch::new(run),
-            probe: NodeProbe::new(run),
         }
     }
 
@@ -120,12 +117,12 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
         self.run.unmeasured_concurrency().min(MAX_CONCURRENT_CLIENTS)
     }
 
-    /// The leader, or else the nodes that respond.
+    /// The leader, or else the nodes that take writes.
     pub async fn find_step_nodes(&self) -> Vec<u16> {
-        if self.run.protocol.supports_leader_discovery() || self.run.plan.cluster.nodes.len() == 1 {
+        if self.run.protocol.supports_leader_discovery() {
             return vec![self.leader_search.find_node_for_writes().await];
         }
-        self.probe.find_reachable_nodes().await
+        self.leader_search.find_writable_nodes().await
     }
 
     /// A client's own node if possible, because a session may exist only there.

@@ -107,7 +107,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             if follows_leader && !exchange.is_token_rejected {
                 LeaderSearch::new(self).find_leader(exchange.sent).await;
             } else if exchange.reply().is_none() {
-                node = (node + 1) % self.plan.cluster.nodes.len().max(1) as u16;
+                let nodes = self.plan.nodes_for_writes();
+                let next = nodes.iter().position(|it| *it == node).map_or(0, |index| index + 1);
+                node = nodes.get(next).or(nodes.first()).copied().unwrap_or(node);
             }
             self.clock.sleep_until(self.clock.now() + pause).await;
             attempt += 1;

@@ -175,9 +175,9 @@ impl InterruptedRun {
         sets: &[KeySet],
     ) -> KeyRemoval {
         let has_leader = run.protocol.supports_leader_discovery();
-        let node_count = if has_leader { 1 } else { run.plan.cluster.nodes.len() as u16 };
+        let nodes = if has_leader { vec![0] } else { run.plan.nodes_for_writes() };
         let mut removal = KeyRemoval::default();
-        for node in 0..node_count {
+        for node in nodes {
             for set in sets {
                 let mut created = run.session.created.borrow_mut();
                 self.for_each_key(run, set.names, &mut |key| {

@@ -55,3 +55,39 @@ fn targets_without_a_leader_avoid_a_node_that_is_dead_slow_or_fails_quickly() {
         }
     }
 }
+
+#[test]
+fn writes_before_and_after_the_load_go_to_the_nodes_that_are_named_for_writes() {
+    let api = RestApi::default();
+    let mut is_first_write = true;
+    api.respond_instead(move |request, _| match request.method.as_str() {
+        "GET" => None,
+        _ if request.headers["host"] != "http://b:1" => Some((403, json!("a read-only replica"))),
+        // The retry must not move on to the next node.
+        "PUT" if request.path.starts_with("/items/") && std::mem::take(&mut is_first_write) => {
+            Some((CONNECTION_REFUSED, json!({})))
+        }
+        _ => None,
+    });
+    let mut scenario = Scenario::with_operations(&json!([
+        operation("set", "any", "PUT /items/${key}", &json!({ "body": { "text": "${value}" } })),
+        operation("delete", "forget", "DELETE /items/${key}", &json!({})),
+        operation("open", "any", "POST /open", &json!({})),
+        operation("close", "any", "POST /close", &json!({})),
+    ]));
+    let protocol = scenario.protocol();
+    protocol["flows"] = json!({ "visit": [{ "do": "open", "think": "2s" }, "close"] });
+    protocol["setup"] = json!([step("PUT /shelves/${run}", &json!({}))]);
+    protocol["client_setup"] = json!([step("POST /hello", &json!({}))]);
+    protocol["teardown"] = json!([step("DELETE /shelves/${run}", &json!({}))]);
+    scenario.plan["keys"] = json!({ "space": 5, "preload": true });
+    (scenario.plan["mix"], scenario.plan["write_to"]) = (json!({ "visit": 1 }), "b".into());
+    let file = scenario.run(&api).unwrap();
+
+    assert_check(&file, CheckKind::Cleanup, CheckStatus::Passed, "");
+    let state = api.state();
+    let count = |path| state.requests_to("POST", path).len();
+    assert!(count("/close") == count("/open") && count("/close") as u64 > file.totals["close"].ok);
+    let refused = Vec::from_iter(state.requests.iter().filter(|it| it.status == 403));
+    assert!(refused.is_empty() && state.items.is_empty(), "{refused:?}");
+}

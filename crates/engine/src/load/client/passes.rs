@@ -240,7 +240,9 @@ impl<T: Transport, C: Clock> PassSender for FinishingSteps<'_, T, C> {
         let mut request = OperationRequest::new(operation, identity, &args, Some(Box::new(values)));
         request.retry_until = step.retry_until;
 
-        let (node, issued) = (client.route().target(), shared.clock.now());
+        let (is_write, issued) = (operation.kind != OperationKind::Read, shared.clock.now());
+        let routed = client.route.borrow_mut().choose_node(is_write, client.cluster_view(), issued);
+        let node = routed.unwrap_or_else(|| client.route().target());
         client.record_published_event(&chosen);
         let (mut exchange, items) = WriteTracker::new(shared)
             .send_unmeasured_operation(&chosen, &request, node, RetryPolicy::AtMostOnce)
