@@ -138,3 +138,20 @@ fn reads_that_alternate_between_unequal_followers_have_no_single_median() {
     let text = run(&folder, "compare 1.json 2.json 3.json 4.json 5.json --by run");
     assert!(!text.contains("faster") && !text.contains("slower"), "{text}");
 }
+
+#[test]
+fn a_named_file_and_an_unnamed_one_are_told_apart_by_their_routings() {
+    let folder = TempDir::new().unwrap();
+    let load = "run 'stalling follower' --sim -z 10s";
+    run(&folder, &format!("{load} --set read_from=least_busy"));
+    let unnamed = std::fs::read_dir(folder.path()).unwrap().next().unwrap().unwrap().file_name();
+    for (routing, names) in [
+        ("followers", ["reads from followers", "reads from the least busy node"]),
+        ("least_busy", ["mine", "unnamed"]),
+    ] {
+        run(&folder, &format!("{load} --set read_from={routing} -o mine.json"));
+        let line = format!("compare mine.json {} --json", unnamed.display());
+        let json: Value = serde_json::from_str(&run(&folder, &line)).unwrap();
+        assert_eq!(json["groups"]["names"], json!(names));
+    }
+}

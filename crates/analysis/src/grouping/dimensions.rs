@@ -103,6 +103,7 @@ impl Dimension {
         );
         let levels = levels_of(&values);
         let phrase = |value: &String| match value.as_str() {
+            MISSING if kind == DimensionKind::Name => "unnamed".into(),
             MISSING => format!("no {name}"),
             _ if kind == DimensionKind::Tag => phrase_with_key(name, value),
             _ => value.clone(),
@@ -214,6 +215,8 @@ impl Dimension {
     fn naming_drawbacks(&self) -> NamingDrawbacks {
         NamingDrawbacks {
             has_long_phrase: self.phrases.iter().any(|text| text.chars().count() > MAX_NAME_CHARS),
+            lacks_a_name: self.kind == DimensionKind::Name
+                && self.values.iter().any(|value| value == MISSING),
             is_no_label: !self.kind.is_label(),
             is_no_load: self.kind != DimensionKind::Load,
             kind: self.kind,
@@ -361,6 +364,7 @@ fn add_dimension(found: &mut Vec<Dimension>, mut new: Dimension) {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct NamingDrawbacks {
     has_long_phrase: bool,
+    lacks_a_name: bool,
     is_no_label: bool,
     is_no_load: bool,
     kind: DimensionKind,
