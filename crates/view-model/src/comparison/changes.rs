@@ -1,4 +1,4 @@
-//! The line that says what was changed between two runs or groups: commits, tags and settings.
+//! The line that says what was changed between two runs or groups: the load generator, tags and settings.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,7 +38,8 @@ fn values_by_side<'v>(sides: &Sides<ChangedSide>, values: &'v [String]) -> Optio
 /// comparison `has_further` sides, the two are named.
 pub(crate) fn describe_changes(sides: &Sides<ChangedSide>, has_further: bool) -> Option<String> {
     let runs = Vec::from_iter(sides.iter().flat_map(|side| side.runs.iter().copied()));
-    let mut changes = changed_tags(sides, &runs);
+    let mut changes = Vec::from_iter(changed_load_generator(sides, &runs));
+    changes.extend(changed_tags(sides, &runs));
     let among_repeats =
         &changed_requests(&sides.baseline.runs) | &changed_requests(&sides.candidate.runs);
     let requests = &changed_requests(&runs) - &among_repeats;
@@ -71,6 +72,15 @@ fn list_changes(mut changes: Vec<String>, pair: &str) -> Option<String> {
 /// Whether each side's text is a part of its name.
 fn is_in_names(sides: &Sides<ChangedSide>, texts: Sides<&str>) -> bool {
     sides.iter().zip(texts).all(|(side, text)| is_part_of_name(text, side.name))
+}
+
+/// A rerun in the page may have another one than the file that was opened. Imported runs are named
+/// after their tools.
+fn changed_load_generator(sides: &Sides<ChangedSide>, runs: &[&RunView]) -> Option<String> {
+    let own = runs.iter().map(|run| run.file.source.is_none().then(|| load_generator_name(run)));
+    let names: Vec<String> = own.collect::<Option<_>>()?;
+    let values = values_by_side(sides, &names).filter(|values| !is_in_names(sides, *values))?;
+    Some(format!("load generator {} → {}", values.baseline, values.candidate))
 }
 
 /// The commit comes first. `runs` are those of both sides.
@@ -341,6 +351,14 @@ mod tests {
             "{line}"
         );
         assert!(line.contains("500") && !line.contains("more"), "{line}");
+    }
+
+    #[test]
+    fn another_load_generator_is_the_first_change() {
+        let mut native = run("pool=20", 500.0);
+        native.file.environment.insert("client".into(), "native".into());
+        let line = changes(Sides::new("A", "B"), &[native], &[run("pool=5", 500.0)]);
+        assert_eq!(line.unwrap(), "Changed: load generator native client → browser, pool 20 → 5.");
     }
 
     #[test]
