@@ -13,7 +13,7 @@ use crate::comparison::figures::Figures;
 use crate::run::subscribers::has_delivered_all_events;
 
 /// The line has no room for more of a protocol's own metrics.
-const MAX_PARTS: usize = 6;
+const MAX_FIGURES: usize = 6;
 
 /// `None` for a figure that only the tables have. `value` may be that of several variants.
 fn describe_figure(statistic: NodeStatistic, name: &str, value: &str) -> Option<String> {
@@ -27,7 +27,6 @@ fn describe_figure(statistic: NodeStatistic, name: &str, value: &str) -> Option<
 
 /// Lost events have their caveat.
 fn finish_line(mut parts: Vec<String>, runs: &[&RunView]) -> Option<Block> {
-    parts.truncate(MAX_PARTS);
     if !runs.is_empty() && runs.iter().all(|run| has_delivered_all_events(run)) {
         let text = "no event lost";
         parts.push(if parts.is_empty() { capitalize(text) } else { text.into() });
@@ -49,12 +48,14 @@ fn describe_costs(run: &RunView) -> Vec<String> {
     let costs = NodeCosts::new(&run.file);
     let describe = |NodeFigure { statistic, name, value }| {
         let text = describe_figure(statistic, &name, &format_three_significant_digits(value))?;
-        Some(match costs.memory_growth().filter(|_| statistic == NodeStatistic::LargestMemory) {
+        let is_memory = statistic == NodeStatistic::LargestMemory;
+        Some(match is_memory.then(|| costs.memory_growth()).flatten() {
             Some(ratio) => format!("{text} ({} during the run)", format_ratio_short(ratio)),
             None => text,
         })
     };
-    let mut parts = Vec::from_iter(NodeCosts::figures_of_run(run).into_iter().filter_map(describe));
+    let figures = NodeCosts::figures_of_run(run).into_iter().filter_map(describe);
+    let mut parts = Vec::from_iter(figures.take(MAX_FIGURES));
     let reported = costs.further_metrics();
     let protocol = run.file.plan.cluster.custom.as_ref().filter(|_| run.file.left_out.is_empty());
     let wanted = protocol.iter().flat_map(|it| &it.vitals).flat_map(|it| it.metrics.keys());
@@ -85,7 +86,8 @@ pub(super) fn line_of_comparison(figures: &Figures, whole_runs: &[&RunView]) -> 
         };
         describe_figure(statistic, &metric.name, &text)
     };
-    finish_line(node_metrics(figures).into_iter().filter_map(describe).collect(), whole_runs)
+    let parts = node_metrics(figures).into_iter().filter_map(describe).take(MAX_FIGURES);
+    finish_line(parts.collect(), whole_runs)
 }
 
 pub(super) fn node_metrics(figures: &Figures) -> Vec<Metric> {
@@ -129,4 +131,33 @@ pub(super) fn table_of_comparison(figures: &Figures) -> Block {
         }
     }
     DocumentTable::new("Reported by the nodes", headers, lines).without_empty_columns().into_block()
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_analysis::run::sample::sample_run_view;
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    #[test]
+    fn a_missing_metric_is_named_beside_any_number_of_others() {
+        let names = Vec::from_iter((0..=MAX_FIGURES).map(|index| format!("queue {index}")));
+        let series = |name| json!({ "name": name, "is_counter": false, "values": [3.0] });
+        let wanted = names.iter().map(String::as_str).chain(["absent"]).map(|name| (name, "q"));
+        let mut run = sample_run_view("a", 1.0);
+        let node = json!({
+            "node": "n1", "cpu": [null], "memory_bytes": [null], "tasks": [null], "open_files": [null],
+            "metrics": Vec::from_iter(names.iter().map(series)),
+        });
+        let vitals = json!({ "t_s": [run.file.window.warmup_s], "nodes": [node] });
+        let protocol = json!({
+            "title": "API", "operations": [],
+            "vitals": { "path": "/metrics", "metrics": Value::from_iter(wanted) },
+        });
+        run.file.vitals = Some(serde_json::from_value(vitals).unwrap());
+        run.file.plan.cluster.custom = Some(serde_json::from_value(protocol).unwrap());
+        let parts = describe_costs(&run);
+        assert_eq!(parts[MAX_FIGURES..], ["“absent” not reported by any node"]);
+    }
 }
