@@ -40,7 +40,9 @@ impl NodeSamples<'_> {
             let values = if is_counter { self.rates(index) } else { self.levels(index) };
             Some(NamedMetricSeries { name: name.clone(), is_counter, values })
         });
-        let [memory_bytes, tasks, open_files] = [1, 2, 3].map(|index| self.levels(index));
+        // Some exporters write -1 for an amount that they don't know.
+        let amounts = |index| self.levels(index).into_iter().map(|it| it.filter(|it| *it >= 0.0));
+        let [memory_bytes, tasks, open_files] = [1, 2, 3].map(|index| amounts(index).collect());
         NodeMetricSeries {
             node,
             cpu: self.rates(0),

@@ -21,7 +21,7 @@ fn counters_are_reported_per_request_and_gauges_by_their_mean_and_maximum() {
         }
         let queue = if host == "http://c:1" { 7 } else { 1 };
         let text = format!(
-            "process_cpu_seconds_total {}\n# TYPE sent counter\nsent{{to=\"x\"}} {}\nsent{{to=\"y\"}} {}\nqueue {queue}\n",
+            "process_resident_memory_bytes -1\nprocess_cpu_seconds_total {}\n# TYPE sent counter\nsent{{to=\"x\"}} {}\nsent{{to=\"y\"}} {}\nqueue {queue}\n",
             *count * 0.002,
             *count * 500.0,
             *count * 9.0,
