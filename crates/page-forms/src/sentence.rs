@@ -158,9 +158,9 @@ fn sent_methods(plan: &Plan, operations: &[&Operation]) -> Vec<HttpMethod> {
         let pool = operation.written_key_pool().filter(|_| plan.switches.verify);
         indexes.extend(pool.and_then(|pool| protocol.read_back_operation_index(pool)));
     }
-    let specs = &protocol.source_file().operations;
-    let is_sent =
-        |method: &HttpMethod| indexes.iter().any(|index| specs[*index].request.method == *method);
+    let is_sent = |method: &HttpMethod| {
+        indexes.iter().any(|index| protocol.delete_operation(*index).method() == *method)
+    };
     HttpMethod::ALL.into_iter().filter(is_sent).collect()
 }
 
@@ -168,6 +168,18 @@ fn sent_methods(plan: &Plan, operations: &[&Operation]) -> Vec<HttpMethod> {
 mod tests {
     use crate::load::{LoadDraft, LoadKind};
     use crate::target::tests::target_with;
+
+    #[test]
+    fn names_the_method_of_a_cleanup_request() {
+        let plan = r#"{"cluster": {"protocol": "custom", "nodes": ["http://a:1"], "custom": {
+            "title": "API", "operations": [{"name": "put", "kind": "write", "pool": "none",
+                "request": {"method": "PUT", "path": "/a/${key}"},
+                "cleanup": {"method": "DELETE", "path": "/a/${key}"}}]}}}"#;
+        let plan = fwit_plan::plan::serialization::parse_plan(plan).unwrap();
+        let operations = Vec::from_iter(plan.cluster.protocol.operations());
+        let methods = super::sent_methods(&plan, &operations);
+        assert_eq!(Vec::from_iter(methods.iter().map(|it| it.name())), ["PUT", "DELETE"]);
+    }
 
     #[test]
     fn names_the_runs_the_methods_and_the_hosts() {

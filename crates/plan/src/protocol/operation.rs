@@ -338,6 +338,10 @@ impl Operation {
         self.request.path.generated_values(path)
     }
 
+    pub fn method(&self) -> super::HttpMethod {
+        self.request.method
+    }
+
     pub fn sends_key(&self) -> bool {
         self.request.uses_variable(TemplateVariable::Key)
     }
