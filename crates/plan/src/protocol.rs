@@ -92,6 +92,7 @@ pub use self::features::{DataFileUse, ProtocolFeature};
 pub use self::flow::{Flow, FlowStep, MAX_FLOW_STEPS, Retry, ThinkTime};
 pub use self::forwarded_reads::ForwardedRead;
 pub use self::generated::GeneratedValue;
+pub(crate) use self::headers::{BASIC_SCHEME, encode_basic_credentials, plain_basic_credentials};
 pub use self::headers::{NODE_PLACEHOLDER, header_problems, is_forbidden_header};
 pub use self::hints::list_protocol_hints;
 pub use self::http_method::HttpMethod;

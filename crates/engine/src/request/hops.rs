@@ -507,7 +507,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// It has the session's secrets and the request's own data.
     pub(crate) fn redactor_for(&self, request: &OperationRequest<'_>) -> Redactor {
         let values = request.values.as_ref();
-        let redactor = values.map_or_else(|| self.session.redactor(), |values| values.redactor());
+        let mut redactor =
+            values.map_or_else(|| self.session.redactor(), |values| values.redactor());
+        // Once they are encoded together, a user and a password no longer match their cells.
+        if let Cow::Owned(headers) = &request.http.headers
+            && let Some(credentials) = headers.get("authorization")
+        {
+            redactor = redactor.with_secrets(&quotable_parts(credentials));
+        }
         redactor.with_public_texts(self.planned_origins.clone())
     }
 

@@ -1,4 +1,7 @@
-//! Checks the headers of a protocol.
+//! Checks the headers of a protocol, and knows those whose values fwit completes.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 
 /// Headers that a browser does not let pages set (Fetch standard: forbidden request-headers), in
 /// addition to those that begin with `proxy-` and `sec-`.
@@ -54,6 +57,19 @@ pub fn header_problems(name: &str, value: &str) -> Vec<String> {
         problems.push(format!("“{name}” is for the HTTP client to set: leave it out"));
     }
     problems
+}
+
+/// The `user:password` of an `Authorization` header that is not yet encoded. Base64 has no colon.
+pub(crate) fn plain_basic_credentials<'a>(name: &str, value: &'a str) -> Option<&'a str> {
+    let pair = value.strip_prefix(BASIC_SCHEME)?;
+    (name.eq_ignore_ascii_case("authorization") && pair.contains(':')).then_some(pair)
+}
+
+pub(crate) const BASIC_SCHEME: &str = "Basic ";
+
+/// The value of `Authorization` for `user:password` (RFC 7617).
+pub(crate) fn encode_basic_credentials(pair: &str) -> String {
+    format!("{BASIC_SCHEME}{}", STANDARD.encode(pair))
 }
 
 /// At the start of `Origin` or `Referer`, it stands for the origin of the node that gets the request.

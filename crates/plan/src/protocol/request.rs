@@ -6,6 +6,7 @@ use std::sync::{Arc, LazyLock};
 
 use super::Protocol;
 use super::encoding::{PlaceholderEncoding, escape_header_value, escape_path};
+use super::headers::{encode_basic_credentials, plain_basic_credentials};
 use super::http_method::HttpMethod;
 use super::placeholder::{Placeholder, TemplateVariable};
 use super::template::{TemplateValues, TextTemplate};
@@ -47,7 +48,11 @@ impl RequestTemplate {
     fn render_dynamic(&self, values: &TemplateValues) -> ProtocolRequest<'_> {
         let mut headers = Cow::Borrowed(&self.headers);
         for (name, template) in &self.header_templates {
-            let value = escape_header_value(template.render(values)).into_owned();
+            let value = template.render(values);
+            let value = match plain_basic_credentials(name, &value) {
+                Some(pair) => encode_basic_credentials(pair),
+                None => escape_header_value(value).into_owned(),
+            };
             headers = Cow::Owned(headers.with_header(name, value));
         }
         for (name, path) in &self.paths_on_node {
