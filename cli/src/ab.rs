@@ -121,9 +121,9 @@ fn read_ab_plan(
     BenchmarkOutputParser::new(&load.number, &load.better)?;
     let Some(path) = path else { return Ok(None) };
     let mut plan = crate::targets::load_plan_or_preset(path)?;
-    if restarts_builds {
+    if restarts_builds && !plan.asks_for_cleanup() {
         // The builds are not running after the last period.
-        plan.switches.cleanup.get_or_insert(false);
+        plan.switches.cleanup = Some(false);
     }
     ensure!(plan.cluster.sim.is_none(), "a simulated cluster has no builds to compare");
     ensure!(
@@ -143,7 +143,7 @@ fn read_ab_plan(
 
 /// Whether the plan relies on data that must stay on the nodes from one period to the next.
 fn keeps_state_on_nodes(plan: &Plan) -> bool {
-    plan.switches.cleanup == Some(true)
+    plan.asks_for_cleanup()
         || plan.cluster.protocol.source_file().has_teardown()
         || plan.keys.preload
         || !plan.cluster.protocol.setup_requests().is_empty()

@@ -23,7 +23,7 @@ pub(super) fn evaluate_cleanup(
     let CleanupResult { teardown_requests, skipped, .. } = *cleanup;
     let errors = cleanup.errors.clone();
     let teardown = CleanupResult { teardown_requests, errors, skipped, ..CleanupResult::default() };
-    let checked = if plan.cleanup == Some(true) { cleanup } else { &teardown };
+    let checked = if plan.asks_for_cleanup() { cleanup } else { &teardown };
     plan.has_checked_cleanup().then(|| (cleanup_status(checked, plan), describe_cleanup(checked)))
 }
 
@@ -83,9 +83,14 @@ fn describe_removal_of_own_keys(cleanup: &CleanupResult, plan: &PlanFile) -> Opt
         skipped: cleanup.skipped.filter(|_| !plan.has_checked_cleanup()),
         ..cleanup.clone()
     };
-    (plan.cleanup.is_none() && keys != CleanupResult::default()).then(|| {
-        format!("Cleanup of fwit's own keys: {}.", describe_cleanup(&keys).trim_end_matches('.'))
-    })
+    (plan.cleanup.is_none() && !plan.asks_for_cleanup() && keys != CleanupResult::default()).then(
+        || {
+            format!(
+                "Cleanup of fwit's own keys: {}.",
+                describe_cleanup(&keys).trim_end_matches('.')
+            )
+        },
+    )
 }
 
 fn cleanup_status(cleanup: &CleanupResult, plan: &PlanFile) -> CheckStatus {

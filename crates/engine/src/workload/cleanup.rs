@@ -133,7 +133,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
     }
 
     pub(crate) async fn delete_created_keys(&self) -> CleanupResult {
-        if self.run.plan.switches.cleanup == Some(true) && !self.run.session.keeps_evidence() {
+        if self.run.plan.asks_for_cleanup() && !self.run.session.keeps_evidence() {
             Box::pin(self.upserts.decide_about_created_items()).await;
         }
         let mut result = CleanupResult::default();
@@ -151,7 +151,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
             self.add_remaining_key(&mut result, key, RemainingReason::NotDeleted);
         }
         result.remaining.sort_by_key(|remaining| remaining.reason);
-        if self.run.plan.switches.cleanup.is_none() {
+        if !self.run.plan.asks_for_cleanup() {
             result.own_key_errors = std::mem::take(&mut result.errors);
         }
         result

@@ -116,9 +116,15 @@ impl PlanFile {
             .any(|it| it.on_failure == Some(FailureAction::Continue))
     }
 
+    /// See [`Plan::asks_for_cleanup`](super::Plan::asks_for_cleanup).
+    pub fn asks_for_cleanup(&self) -> bool {
+        self.cleanup
+            .unwrap_or_else(|| self.cluster.custom.iter().any(ProtocolFile::has_step_with_cleanup))
+    }
+
     /// Whether it asks for a cleanup or has a teardown, whose result is then a check.
     pub fn has_checked_cleanup(&self) -> bool {
-        self.cleanup == Some(true)
+        self.asks_for_cleanup()
             || self.key_per_client
             || self.cluster.custom.as_ref().is_some_and(ProtocolFile::has_teardown)
     }

@@ -69,13 +69,22 @@ impl Plan {
     }
 
     /// Whether the cleanup deletes what an operation writes, or else reports it. Unless the plan
-    /// says otherwise, that holds for the keys that fwit generates for a real cluster.
+    /// says otherwise, that holds for a step with a `cleanup`, and for the keys that fwit generates
+    /// for a real cluster.
     pub fn cleans_up_after(&self, write: &Operation) -> bool {
+        let file = self.cluster.protocol.source_file();
         self.switches.cleanup.unwrap_or_else(|| {
-            write.has_generated_key
-                && self.cluster.sim.is_none()
-                && !self.has_doubtful_delete(write)
+            file.find_operation(&write.name).is_some_and(|spec| file.is_step_with_cleanup(spec))
+                || write.has_generated_key
+                    && self.cluster.sim.is_none()
+                    && !self.has_doubtful_delete(write)
         })
+    }
+
+    /// Whether the user asks for a cleanup, whose result is then a check.
+    pub fn asks_for_cleanup(&self) -> bool {
+        let file = self.cluster.protocol.source_file();
+        self.switches.cleanup.unwrap_or_else(|| file.has_step_with_cleanup())
     }
 
     /// Whether the delete for a write's keys is one of the user's that the load never sends, and has

@@ -220,7 +220,8 @@ impl ProtocolCompiler {
         let specs = &flow_records.specs;
         let mut operations = self.compile_operations(&file, specs, &shared);
         self.assign_cleanup_rules(specs, &mut operations);
-        let cleanup_requests = self.compile_cleanup_requests(specs, &mut operations, &shared);
+        let cleanup_requests =
+            self.compile_cleanup_requests(&file, &flow_records, &mut operations, &shared);
         assign_create_traits(specs, &mut operations);
         let mut flows = self.compile_flows(&file, &flow_records, &mut operations);
         mark_generated_keys(&mut operations);
@@ -432,13 +433,18 @@ impl ProtocolCompiler {
         self.named_pools = NamedPools::of_operations(specs);
         self.reject_unfilled_pools();
 
-        let context = RequestContext {
+        let context = self.context_of_load(file);
+        self.with_context(context, |compiler| compiler.compile_each_operation(specs, shared_rules))
+    }
+
+    /// For the requests that may have the values and the cookies of a pass.
+    fn context_of_load(&self, file: &ProtocolFile) -> RequestContext {
+        RequestContext {
             pass_names: pass_value_names(file),
             keeps_cookies: file.keeps_cookies()
                 || !file.flows.is_empty() && file.keeps_cookies_in_passes(),
             ..self.context().clone()
-        };
-        self.with_context(context, |compiler| compiler.compile_each_operation(specs, shared_rules))
+        }
     }
 
     fn reject_unfilled_pools(&mut self) {

@@ -210,7 +210,7 @@ pub struct OperationSpec {
     /// The operation with which cleanup deletes this one's keys, if they are in no pool.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deleted_by: Option<String>,
-    /// The request with which cleanup deletes its keys, if no operation does.
+    /// The request with which cleanup deletes its keys, or in a flow the records that it creates.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cleanup: Option<RequestSpec>,
     /// Why its weight is 0, unless a plan's mix gives it another one.
@@ -260,6 +260,14 @@ impl OperationSpec {
             (RequestEffect::Read, _) => OperationKind::Read,
             _ => OperationKind::Write,
         };
+    }
+
+    /// Its `cleanup`, as an operation without a key.
+    pub(super) fn cleanup_operation(&self) -> Option<OperationSpec> {
+        let request = self.cleanup.clone()?;
+        let (name, key) = (request.label(), KeySelectionSpec::Any);
+        let delete = OperationSpec::new(name, OperationKind::Write, key, NO_POOL, request);
+        Some(OperationSpec { effect: Some(RequestEffect::Delete), ..delete })
     }
 
     /// Its weight in a plan without a mix, unless it is a step of a flow.
@@ -526,6 +534,16 @@ impl ProtocolFile {
 
     pub fn is_in_flow(&self, operation: &str) -> bool {
         self.flows.values().flatten().any(|step| step.operation() == operation)
+    }
+
+    /// Whether an operation is a step whose `cleanup` names its records by a value of the pass.
+    pub fn is_step_with_cleanup(&self, spec: &OperationSpec) -> bool {
+        spec.cleanup.as_ref().is_some_and(|cleanup| !cleanup.mentions_key())
+            && self.is_in_flow(&spec.name)
+    }
+
+    pub fn has_step_with_cleanup(&self) -> bool {
+        self.operations.iter().any(|spec| self.is_step_with_cleanup(spec))
     }
 
     /// The weights of a plan without a mix: those of the operations, then those of the flows.

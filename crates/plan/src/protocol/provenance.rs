@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::OperationKind;
 use super::effect::{is_certain_delete, is_overwrite};
 use super::file::{CaptureSpec, FlowStepSpec, KeySelectionSpec, OperationSpec, ProtocolFile};
-use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
+use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER, parse_dynamic};
 use super::record_access::{RecordGuard, SetupId, list_setup_captures};
 use super::record_target::{KnownName, RecordTarget, addresses_whole_record};
 use super::request_effect::RequestEffect;
@@ -58,7 +58,8 @@ pub(super) struct CreatedRecords {
     pub id_name: String,
     /// It, and the other values that the delete addresses them by, such as a parent's ID.
     pub identifying_names: Vec<String>,
-    /// `None` if steps only update them.
+    /// An operation, or a cleanup request, which is numbered after the operations. `None` if steps
+    /// only update them.
     pub delete: Option<usize>,
     /// A step that reads such a record, and needs no other value of the pass.
     pub read: Option<usize>,
@@ -66,7 +67,7 @@ pub(super) struct CreatedRecords {
     pub reads_before_delete: Vec<usize>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct FlowRecords {
     /// The operations, with the pools that the flows imply.
     pub specs: Vec<OperationSpec>,
@@ -74,6 +75,8 @@ pub(super) struct FlowRecords {
     pub creates: BTreeMap<usize, CreatedRecords>,
     /// For each step of each flow.
     pub steps: Vec<Vec<StepRecords>>,
+    /// By the index of the write, why its `cleanup` can't delete its records.
+    pub cleanup_problems: BTreeMap<usize, String>,
 }
 
 /// What the steps of a flow have done so far.
@@ -130,11 +133,7 @@ fn has_own_key(spec: &OperationSpec) -> bool {
 
 impl FlowRecords {
     pub fn new(file: &ProtocolFile) -> FlowRecords {
-        let mut records = FlowRecords {
-            specs: file.operations.clone(),
-            creates: BTreeMap::new(),
-            steps: Vec::new(),
-        };
+        let mut records = FlowRecords { specs: file.operations.clone(), ..FlowRecords::default() };
         for (name, steps) in &file.flows {
             let steps = records.follow_flow(file, Some(name), steps);
             records.steps.push(steps);
@@ -188,9 +187,49 @@ impl FlowRecords {
                         .is_some_and(|id| !is_deleted_later(id));
             found.push(self.follow_step(op, &mut pass, ends_record));
             pass.sent.push(op);
-            pass.known.learn_from_operation(op, &written[op]);
+            pass.known.learn_from_operation(op, spec);
+            if file.is_step_with_cleanup(spec)
+                && let Err(problem) = self.link_cleanup(op, &pass.known)
+            {
+                self.cleanup_problems.insert(op, problem);
+            }
+        }
+        for op in pass.sent.iter().filter(|op| written[**op].cleanup.is_some()) {
+            if let Some(created) = self.creates.get_mut(op) {
+                created.read = created.read.or(pass.find_read_by(&created.identifying_names));
+            }
         }
         found
+    }
+
+    /// Makes a step's `cleanup` the delete of its records. `known` has the step's own values.
+    fn link_cleanup(&mut self, create: usize, known: &KnownValues<'_>) -> Result<(), String> {
+        let written = &known.file.operations;
+        let Some(delete) = written[create].cleanup_operation() else { return Ok(()) };
+        let request = to_compact_string(&delete.request);
+        let is_missing = |name: &&str| {
+            matches!(Placeholder::from_name(name), Placeholder::Named(_))
+                && ![RUN_PLACEHOLDER, CLIENT_PLACEHOLDER].contains(name)
+                && known.find(name).is_none()
+        };
+        if let Some(name) = placeholder_names(&request).find(is_missing) {
+            return Err(format!(
+                "needs ${{{name}}}, which neither this step nor an earlier one captures or sets"
+            ));
+        }
+        let address = known.target_of(&delete).address();
+        let is_new_id = |name: &&String| {
+            !has_own_key(&written[create]) && known.creator_of(name) == Some(create)
+        };
+        let id_name = address.last().filter(is_new_id).ok_or(
+            "must name a record that this step creates: by an ID that the step captures, which is \
+             not from a list, or by a value of “set” with ${uuid}. For a fixed path, use “teardown”",
+        )?;
+        let earlier_requests = written[..create].iter().filter(|spec| spec.cleanup.is_some());
+        let index = written.len() + earlier_requests.count();
+        self.creates.insert(create, CreatedRecords::new(&address, id_name, Some(index)));
+        self.add_pool(create);
+        Ok(())
     }
 
     fn follow_step(&mut self, op: usize, pass: &mut Pass<'_>, ends_record: bool) -> StepRecords {
@@ -235,13 +274,8 @@ impl FlowRecords {
     ) {
         let written = &pass.known.file.operations;
         let Some(id_name) = address.last() else { return };
-        let (create, is_generated) = match pass.known.origin_of(id_name) {
-            Some(Origin::Write(create)) => (*create, false),
-            Some(Origin::Fixed { template, writer: Some(create) }) if is_unique(template) => {
-                (*create, true)
-            }
-            _ => return,
-        };
+        let Some(create) = pass.known.creator_of(id_name) else { return };
+        let is_generated = pass.known.writer_of(id_name).is_some();
         let spec = &written[delete];
         if spec.effect != Some(RequestEffect::Delete) && !addresses_whole_record(&spec.request) {
             return;
@@ -256,8 +290,10 @@ impl FlowRecords {
             }
             return;
         }
-        let is_surer =
-            |other: usize| is_certain_delete(spec) && !is_certain_delete(&written[other]);
+        // A cleanup request is the user's own choice.
+        let is_surer = |other: usize| {
+            is_certain_delete(spec) && written.get(other).is_some_and(|it| !is_certain_delete(it))
+        };
         if linked.and_then(|created| created.delete).is_none_or(is_surer) {
             let created = CreatedRecords {
                 reads_before_delete: pass.list_reads_for(delete, create, address),
@@ -336,8 +372,7 @@ impl CreatedRecords {
 /// For each step of a flow, whether it updates or deletes by an ID from a read, a list or a setup,
 /// without `changes_listed_records`.
 pub fn find_steps_with_foreign_ids(file: &ProtocolFile, steps: &[FlowStepSpec]) -> Vec<bool> {
-    let mut records =
-        FlowRecords { specs: file.operations.clone(), creates: BTreeMap::new(), steps: Vec::new() };
+    let mut records = FlowRecords { specs: file.operations.clone(), ..FlowRecords::default() };
     let is_foreign = |(step, records): (&FlowStepSpec, StepRecords)| {
         let is_of_setup = records.changed_ids.iter().any(|id| matches!(id, CapturedId::Setup(_)));
         let guard = file.find_operation(step.operation()).map(RecordGuard::of);
@@ -401,6 +436,15 @@ impl<'a> KnownValues<'a> {
     fn writer_of(&self, name: &str) -> Option<usize> {
         match self.origin_of(name)? {
             Origin::Fixed { writer, .. } => *writer,
+            _ => None,
+        }
+    }
+
+    /// The write whose record has this ID, which it has returned or was given.
+    fn creator_of(&self, name: &str) -> Option<usize> {
+        match self.origin_of(name)? {
+            Origin::Write(create) => Some(*create),
+            Origin::Fixed { template, writer } if is_unique(template) => *writer,
             _ => None,
         }
     }

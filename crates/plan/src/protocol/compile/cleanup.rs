@@ -5,12 +5,13 @@ use serde_json::Value;
 use super::ProtocolCompiler;
 use crate::protocol::Operation;
 use crate::protocol::encoding::PlaceholderEncoding;
-use crate::protocol::file::{KeySelectionSpec, NO_POOL, OperationSpec};
+use crate::protocol::file::{KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile};
 use crate::protocol::http_method::HttpMethod;
 use crate::protocol::operation::{CleanupRule, CreateTraits, KeyPool, KeySelection};
 use crate::protocol::operation_kind::OperationKind;
 use crate::protocol::path_parts::last_segment;
 use crate::protocol::placeholder::{Placeholder, TemplateVariable, is_supplied};
+use crate::protocol::provenance::FlowRecords;
 use crate::protocol::response_rules::ResponseRule;
 use crate::protocol::template::TextTemplate;
 use crate::protocol::template_text::{KEY_PLACEHOLDER_START, mentions_value};
@@ -69,27 +70,34 @@ impl ProtocolCompiler {
     /// Compiles the operations' own `cleanup` requests. They are numbered after the operations.
     pub(super) fn compile_cleanup_requests(
         &mut self,
-        specs: &[OperationSpec],
+        file: &ProtocolFile,
+        records: &FlowRecords,
         operations: &mut [Operation],
         shared_rules: &[ResponseRule],
     ) -> Vec<Operation> {
         let first_index = operations.len();
         let mut compiled = Vec::new();
-        for (i, (spec, writer)) in specs.iter().zip(operations).enumerate() {
-            let Some(request) = &spec.cleanup else { continue };
-            let path = format!("operations.{i}.cleanup");
-            let delete = OperationSpec::new(
-                request.label(),
-                OperationKind::Write,
-                KeySelectionSpec::Any,
-                NO_POOL,
-                request.clone(),
-            );
-            let key = KeySelection::Any(KeyPool::None);
-            let Some(delete) = self.compile_request_and_rules(&path, &delete, key, shared_rules)
-            else {
-                continue;
+        for (i, (spec, writer)) in records.specs.iter().zip(operations).enumerate() {
+            let Some(written) = spec.cleanup_operation() else { continue };
+            let (path, request) = (format!("operations.{i}.cleanup"), &written.request);
+            let is_of_step = file.is_step_with_cleanup(spec);
+            let (context, key) = match writer.key.pool().filter(|_| is_of_step) {
+                Some(pool) => (self.context_of_load(file), KeySelection::Forget(pool)),
+                None => (self.context().clone(), KeySelection::Any(KeyPool::None)),
             };
+            let delete = self.with_context(context, |compiler| {
+                compiler.compile_request_and_rules(&path, &written, key, shared_rules)
+            });
+            let Some(mut delete) = delete else { continue };
+            if is_of_step {
+                if let Some(problem) = records.cleanup_problems.get(&i) {
+                    self.add_problem(&path, problem);
+                }
+                // Its flow gives the step its rule.
+                delete.pass_names = self.find_pass_names(&written, &delete);
+                compiled.push(delete);
+                continue;
+            }
 
             let is_write_without_pool = spec.kind == OperationKind::Write && spec.pool == NO_POOL;
             let both_have_key = request.mentions_key() && spec.request.mentions_key();

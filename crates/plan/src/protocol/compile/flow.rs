@@ -114,7 +114,11 @@ impl ProtocolCompiler {
         }
     }
 
-    fn find_pass_names(&self, spec: &OperationSpec, operation: &Operation) -> Vec<String> {
+    pub(super) fn find_pass_names(
+        &self,
+        spec: &OperationSpec,
+        operation: &Operation,
+    ) -> Vec<String> {
         let of_pool = self.named_pools.captures_for(spec);
         let is_from_pass = |name: &&String| {
             *name != RUN_PLACEHOLDER
