@@ -452,7 +452,8 @@ mod tests {
         }
         schema["properties"]["url"]["type"] = json!(["string", "array"]);
         schema.as_object_mut().unwrap().shift_remove("required");
-        schema["oneOf"] = json!([{ "required": ["cluster"] }, { "required": ["steps"] }, { "required": ["flows"] }]);
+        schema["oneOf"] = json!([{ "required": ["cluster"] }, { "required": ["steps"] }, { "required": ["flows"] }, { "required": ["protocol"] }]);
+        schema["properties"]["protocol"]["enum"] = BUILT_IN_PROTOCOLS.iter().copied().collect();
         let expectation = json!({ "$ref": "#/definitions/ExpectationSpec" });
         schema["definitions"]["ExpectationList"] =
             json!({ "anyOf": [expectation, { "type": "array", "items": expectation }] });

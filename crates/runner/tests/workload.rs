@@ -28,6 +28,7 @@ mod routing;
 mod sessions;
 mod setup_ids;
 mod shared_system;
+mod short_form;
 mod sign_up;
 mod stages;
 mod tenants;

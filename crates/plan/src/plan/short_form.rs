@@ -1,6 +1,9 @@
-//! The short form of a plan: a `url`, and its `steps` or `flows`. It is only a spelling of the long one.
+//! The short form of a plan: a `url`, and its `steps`, `flows` or `protocol`. It is only a
+//! spelling of the long one.
 
 mod flow;
+mod headers;
+mod scalars;
 mod step;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,12 +12,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use self::flow::ShortFlow;
+use self::headers::{AUTHORIZATION, BasicCredentials, join_headers};
 use self::step::{SetupStep, ShortStep};
 use super::file::{LoadSection, PlanFile};
 use super::problem::ValidationProblem;
 use crate::protocol::edit::{FLOW_NAME, unique_operation_name};
 use crate::protocol::file::{AuthSpec, FlowStepSpec, LoginSpec, ProtocolFile, StepSpec};
-use crate::protocol::{CUSTOM_PROTOCOL, MAX_FLOW_STEPS, MAX_OPERATIONS};
+use crate::protocol::{BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, MAX_FLOW_STEPS, MAX_OPERATIONS};
 
 const PROTOCOL_PATH: &str = "cluster.custom";
 
@@ -27,9 +31,15 @@ type FieldSources = Vec<(String, String)>;
 pub(super) struct ShortForm {
     /// The base URL of the server, or a list with one for each node.
     url: Value,
+    /// A built-in protocol, such as `etcd`, in place of steps.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    protocol: Option<String>,
     /// Headers of every request to it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     headers: BTreeMap<String, Value>,
+    /// The user and the password of every request, for HTTP Basic.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    basic: Option<BasicCredentials>,
     /// If true, each client keeps the cookies of its login or setup, which needs the native engine.
     /// If false, no cookies are kept. By default, each native pass keeps its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -39,6 +49,9 @@ pub(super) struct ShortForm {
     auth: Option<AuthSpec>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     login: Option<LoginSpec>,
+    /// Requests that are sent once before the load.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    setup: Vec<SetupStep>,
     /// Requests that each client sends once before the load.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     client_setup: Vec<SetupStep>,
@@ -48,6 +61,12 @@ pub(super) struct ShortForm {
     /// Several flows, by their names.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     flows: BTreeMap<String, ShortFlow>,
+    /// Requests that each client sends once after the load.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    client_teardown: Vec<SetupStep>,
+    /// Requests that are sent once after the load.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    teardown: Vec<SetupStep>,
     /// The names of the flows as the text orders them. Generated names of steps follow that order.
     #[serde(skip)]
     flow_order: Vec<String>,
@@ -62,12 +81,30 @@ struct WrittenSteps<'a> {
 }
 
 impl ShortForm {
-    pub const FIELDS: [&'static str; 8] =
-        ["url", "headers", "cookies", "auth", "login", "client_setup", "steps", "flows"];
+    /// Those after the first two describe the plan's own requests.
+    pub const FIELDS: [&'static str; 13] = [
+        "url",
+        "protocol",
+        "headers",
+        "basic",
+        "cookies",
+        "auth",
+        "login",
+        "setup",
+        "client_setup",
+        "steps",
+        "flows",
+        "client_teardown",
+        "teardown",
+    ];
 
     /// The field that makes a plan one in the short form.
     pub fn main_field(plan: &Value) -> Option<&'static str> {
-        ["steps", "flows"].into_iter().find(|name| plan.get(name).is_some())
+        let has = |name: &&str| plan.get(name).is_some();
+        ["steps", "flows"]
+            .into_iter()
+            .find(has)
+            .or(["url", "protocol"].iter().all(has).then_some("protocol"))
     }
 
     /// Returns the plan, unless it mixes the forms or lacks its server.
@@ -77,6 +114,11 @@ impl ShortForm {
         if let Some((name, _)) = flows.find(|(_, flow)| flow.is_array()) {
             let problem = "is a list: put it below “steps”";
             return Err(ValidationProblem::new(format!("flows.{name}"), problem));
+        }
+        let of_own_requests = ShortForm::FIELDS[2..].iter().find(|name| has(name));
+        if let Some(name) = of_own_requests.filter(|_| has("protocol")) {
+            let problem = "can't stand beside “protocol”, which has its own requests: remove one";
+            return Err(ValidationProblem::new(*name, problem));
         }
         let problem = if has("cluster") {
             "can't stand beside “cluster”: write “url” instead of it, or a flow in its protocol"
@@ -94,12 +136,23 @@ impl ShortForm {
     pub fn expand(mut self, plan: &mut Value) -> Result<FieldSources, ValidationProblem> {
         self.flow_order =
             plan["flows"].as_object().into_iter().flat_map(Map::keys).cloned().collect();
-        let protocol = self.to_protocol()?;
-        let mut sources = self.list_sources(&protocol);
-        let Value::Object(fields) = plan else { return Ok(sources) };
         let urls = self.url.as_array().map_or(std::slice::from_ref(&self.url), Vec::as_slice);
+        let mut sources = self.list_sources_of_nodes();
+        let cluster = match &self.protocol {
+            Some(name) if !BUILT_IN_PROTOCOLS.contains(&name.as_str()) => {
+                let text =
+                    format!("choose one of {}, or write “steps”", BUILT_IN_PROTOCOLS.join(", "));
+                return Err(ValidationProblem::new("protocol", format!("is not built in: {text}")));
+            }
+            Some(name) => json!({ "dialect": name, "nodes": urls }),
+            None => {
+                let protocol = self.to_protocol()?;
+                sources.extend(self.list_sources(&protocol));
+                json!({ "dialect": CUSTOM_PROTOCOL, "nodes": urls, "custom": protocol })
+            }
+        };
+        let Value::Object(fields) = plan else { return Ok(sources) };
         fields.retain(|name, _| !ShortForm::FIELDS.contains(&name.as_str()));
-        let cluster = json!({ "dialect": CUSTOM_PROTOCOL, "nodes": urls, "custom": protocol });
         fields.insert("cluster".into(), cluster);
         fields.entry("load").or_insert(json!({}));
         sources.extend(flow::expand_loads(&self.flows, fields)?);
@@ -124,7 +177,7 @@ impl ShortForm {
         if self.steps.is_some() { "steps" } else { "flows" }
     }
 
-    fn list_sources(&self, protocol: &ProtocolFile) -> FieldSources {
+    fn list_sources_of_nodes(&self) -> FieldSources {
         let mut sources =
             vec![("cluster".to_owned(), "url".to_owned()), ("cluster.nodes".into(), "url".into())];
         if !self.url.is_array() {
@@ -132,10 +185,18 @@ impl ShortForm {
                 ["cluster.nodes.0", "cluster.nodes.0.url"].map(|path| (path.into(), "url".into())),
             );
         }
+        sources
+    }
+
+    fn list_sources(&self, protocol: &ProtocolFile) -> FieldSources {
+        let mut sources = FieldSources::new();
         let mut add = |saved: &str, written: &str| {
             sources.push((format!("{PROTOCOL_PATH}.{saved}"), written.into()));
         };
         ShortForm::FIELDS.iter().for_each(|field| add(field, field));
+        if self.basic.is_some() {
+            add(&format!("headers.{AUTHORIZATION}"), "basic");
+        }
         add("operations", self.steps_field());
         if self.steps.is_some() {
             add(&format!("flows.{FLOW_NAME}"), "steps");
@@ -178,17 +239,24 @@ impl ShortForm {
 
     fn to_protocol(&self) -> Result<ProtocolFile, ValidationProblem> {
         self.check_step_counts()?;
+        let specs_of = |steps: &[SetupStep]| Vec::from_iter(steps.iter().map(|it| it.0.clone()));
         let mut file = ProtocolFile {
-            headers: step::to_texts(&self.headers),
+            headers: join_headers("", &self.headers, self.basic.as_ref())?,
             auth: Some(self.auth.clone().unwrap_or_else(AuthSpec::bearer)),
             login: self.login.clone(),
             cookies: self.cookies,
-            client_setup: self.client_setup.iter().map(|step| step.0.clone()).collect(),
+            setup: specs_of(&self.setup),
+            client_setup: specs_of(&self.client_setup),
+            client_teardown: specs_of(&self.client_teardown),
+            teardown: specs_of(&self.teardown),
             no_status_requests: true,
             ..ProtocolFile::new("HTTP", Vec::new())
         };
+        let mut headers_by_flow = BTreeMap::new();
         for (name, flow) in &self.flows {
-            file.client_setup.extend(flow.to_client_setup(name)?);
+            let (setup, headers) = flow.to_client_setup(name, &file)?;
+            file.client_setup.extend(setup);
+            headers_by_flow.insert(name.as_str(), headers);
         }
         let flows = self.written_steps();
         let flow_names = BTreeSet::from_iter(flows.iter().map(|it| it.flow.to_owned()));
@@ -196,9 +264,10 @@ impl ShortForm {
         taken.extend(flows.iter().flat_map(|it| it.steps).filter_map(|step| step.name.clone()));
         for WrittenSteps { flow, path, steps } in flows {
             let mut specs = Vec::new();
+            let mut headers = headers_by_flow.remove(flow).unwrap_or_default();
             for (index, step) in steps.iter().enumerate() {
                 let problem = |message| ValidationProblem::new(format!("{path}.{index}"), message);
-                let mut operation = step.to_operation().map_err(problem)?;
+                let mut operation = step.to_operation(&mut headers).map_err(problem)?;
                 let generate = || unique_operation_name("", &operation.request, &mut taken);
                 let name = step.name.clone().unwrap_or_else(generate);
                 operation.name.clone_from(&name);
@@ -248,11 +317,16 @@ impl ShortForm {
         });
         let short = ShortForm {
             url,
-            headers: step::to_values(file.headers.clone()),
+            protocol: None,
+            headers: scalars::to_values(file.headers.clone()),
+            basic: None,
             cookies: file.cookies,
             auth: file.auth.clone().filter(|auth| *auth != AuthSpec::bearer()),
             login: file.login.clone(),
+            setup: to_setup(&file.setup),
             client_setup: to_setup(file.client_setup_of(None)),
+            client_teardown: to_setup(&file.client_teardown),
+            teardown: to_setup(&file.teardown),
             steps: None,
             flows: flows.collect::<Option<_>>()?,
             flow_order: Vec::new(),
@@ -398,6 +472,34 @@ mod tests {
             ("  - {post: /, retry: {for: 5s}}", "steps.1.retry (line 4): is only for reads"),
             ("    on_failure: go", "steps.0.on_failure (line 4): unknown value"),
             ("  - get: ${file}", "steps.1.get (line 4): “file” is not known"),
+            ("protocol: etcd", "steps (line 2): can't stand beside “protocol”"),
+            ("basic: {user: a}", "basic (line 4): missing field “password”"),
+            ("basic: {user: 'a:b', password: c}", "basic (line 4): HTTP Basic allows no colon"),
+            (
+                "basic: {user: a, password: b}\nheaders: {authorization: c}",
+                "basic (line 4): sets the header",
+            ),
+            ("teardown: [{delete: /a, think: 1s}]", "teardown (line 4): “think” has no effect"),
+            (
+                "  - {post: /, cleanup: {delete: /a}}",
+                "steps.1.cleanup (line 4): must name a record",
+            ),
+            (
+                "  - {get: /a, capture: {a: /0/id}, cleanup: {delete: '/a/${a}'}}",
+                "steps.1.cleanup (line 4): must name a record",
+            ),
+            (
+                "  - {post: /, cleanup: {delete: '/${a}'}}\n  - {get: /a, capture: {a: /id}}",
+                "steps.1.cleanup (line 4): needs ${a}, which neither",
+            ),
+            (
+                "  - {post: /, capture: {a: /id}, cleanup: {delete: 'a/${a}'}}",
+                "steps.1.cleanup.delete (line 4): “a/${a}” does not begin with /",
+            ),
+            (
+                "  - {post: /, capture: {a: /id}, cleanup: {delete: '/${a}', think: 1s}}",
+                "steps.1 (line 4): “think” has no effect in “cleanup”",
+            ),
             ("flows: {}", "steps (line 2): can't stand beside “flows”"),
             ("load: {iterations: 5}", "load.iterations (line 4): is not a field: write “passes”"),
             ("load: {passes: 5, requests: 5}", "load.passes (line 4): can't be used with"),
@@ -416,6 +518,19 @@ mod tests {
         );
         assert_eq!(load("load: {rate: 5}").arrivals.unwrap(), "constant");
         assert!(load("load: {requests: 5}").duration_s > 10.0);
+    }
+
+    #[test]
+    fn a_protocol_takes_the_place_of_the_steps() {
+        let parse = |yaml| parse_plan(&crate::yaml::to_json_text(yaml).unwrap());
+        let short = parse("url: [http://a, http://b]\nprotocol: etcd\nread_from: followers");
+        let long = parse(
+            "cluster: {protocol: etcd, nodes: [http://a, http://b]}\nread_from: followers\n\
+             load: {duration: 10s, warmup: 0s, think: 0ms, think_jitter: 0ms}",
+        );
+        assert_eq!(to_plan_file(&short.unwrap()), to_plan_file(&long.unwrap()));
+        let error = parse("url: http://a\nprotocol: ectd").unwrap_err()[0].to_string();
+        assert!(error.starts_with("protocol (line 2): is not built in: choose one of"), "{error}");
     }
 
     #[test]

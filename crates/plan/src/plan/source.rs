@@ -10,7 +10,7 @@ const MAX_YAML_HEAD_LINES: usize = 2_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WrittenKind {
     Plan,
-    /// A plan with `url`, and `steps` or `flows`.
+    /// A plan with `url`, and `steps`, `flows` or `protocol`.
     ShortPlan,
     Experiment,
 }
@@ -42,7 +42,9 @@ pub fn detect_written_kind(head: &[u8]) -> Option<WrittenKind> {
         None
     } else if has_any(&["base"]) && has_any(&["arms", "variants", "design", "format"]) {
         Some(WrittenKind::Experiment)
-    } else if has_any(&["steps", "flows"]) && (has_settings || has_any(&["url", "nodes"])) {
+    } else if has_any(&["steps", "flows"]) && (has_settings || has_any(&["url", "nodes"]))
+        || has_any(&["url"]) && has_any(&["protocol"]) && !has_any(&["cluster"])
+    {
         Some(WrittenKind::ShortPlan)
     } else if has_any(&["cluster"]) || has_any(&["nodes", "load"]) && has_settings {
         Some(WrittenKind::Plan)

@@ -65,7 +65,7 @@ pub(crate) fn plain_basic_credentials<'a>(name: &str, value: &'a str) -> Option<
     (name.eq_ignore_ascii_case("authorization") && pair.contains(':')).then_some(pair)
 }
 
-pub(crate) const BASIC_SCHEME: &str = "Basic ";
+pub const BASIC_SCHEME: &str = "Basic ";
 
 /// The value of `Authorization` for `user:password` (RFC 7617).
 pub(crate) fn encode_basic_credentials(pair: &str) -> String {

@@ -1,4 +1,4 @@
-//! A flow of the short form: its steps, and its weight or its own load.
+//! A flow of the short form: its steps and headers, and its weight or its own load.
 
 use std::collections::BTreeMap;
 
@@ -6,13 +6,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use super::FieldSources;
+use super::headers::{BasicCredentials, FlowHeaders, join_headers};
 use super::step::{SetupStep, ShortStep};
 use crate::plan::fields::OPEN_MODEL;
 use crate::plan::file::{FlowLoadEntry, PlanFile};
 use crate::plan::problem::ValidationProblem;
-use crate::protocol::file::StepSpec;
+use crate::protocol::file::{ProtocolFile, StepSpec};
 
-#[derive(Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a flow with “steps”")]
 pub(super) struct ShortFlow {
@@ -25,6 +26,12 @@ pub(super) struct ShortFlow {
     /// Its own passes per second, in addition to the plan's rate, such as `5` or `30/min`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     rate: Option<Value>,
+    /// Headers of its steps, their cleanup and its own `client_setup`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    headers: BTreeMap<String, Value>,
+    /// Its own credentials, instead of the plan's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    basic: Option<BasicCredentials>,
     /// What its own clients send before the load, instead of the plan's `client_setup`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     client_setup: Option<Vec<SetupStep>>,
@@ -33,7 +40,7 @@ pub(super) struct ShortFlow {
 
 impl ShortFlow {
     pub fn new(client_setup: Option<Vec<SetupStep>>, steps: Vec<ShortStep>) -> ShortFlow {
-        ShortFlow { weight: None, clients: None, rate: None, client_setup, steps }
+        ShortFlow { client_setup, steps, ..ShortFlow::default() }
     }
 
     pub fn has_only_steps(&self) -> bool {
@@ -44,14 +51,32 @@ impl ShortFlow {
         self.clients.is_some() || self.rate.is_some()
     }
 
-    pub fn to_client_setup(&self, name: &str) -> Result<Vec<StepSpec>, ValidationProblem> {
+    /// Its own setup, and the headers of the steps after it. `file` has the plan's setups.
+    pub fn to_client_setup(
+        &self,
+        name: &str,
+        file: &ProtocolFile,
+    ) -> Result<(Vec<StepSpec>, FlowHeaders), ValidationProblem> {
         if self.client_setup.as_ref().is_some_and(Vec::is_empty) {
             let text = "is empty. For clients without a setup, move the plan's “client_setup” into \
                         the flows that need it";
             return Err(ValidationProblem::new(format!("flows.{name}.client_setup"), text));
         }
-        let steps = self.client_setup.iter().flatten();
-        Ok(steps.map(|step| StepSpec { flow: Some(name.into()), ..step.0.clone() }).collect())
+        let mut steps = Vec::from_iter(self.client_setup.iter().flatten().map(|it| it.0.clone()));
+        let of_setup = steps.iter().flat_map(|step| step.capture.keys());
+        let supplied = of_setup.chain(self.steps.iter().flat_map(ShortStep::supplied_names));
+        let mut headers = FlowHeaders::new(
+            join_headers(&format!("flows.{name}."), &self.headers, self.basic.as_ref())?,
+            supplied.cloned().collect(),
+        );
+        let of_plan = file.client_setup_of(None).iter().filter(|_| steps.is_empty());
+        headers.supply(file.setup.iter().chain(of_plan).flat_map(|step| step.capture.keys()));
+        for step in &mut steps {
+            step.flow = Some(name.into());
+            headers.add_to(&mut step.request);
+            headers.supply(step.capture.keys());
+        }
+        Ok((steps, headers))
     }
 }
 

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use crate::json::{JsonError, digits_of_placeholder, from_value, text_of_value};
+use super::headers::FlowHeaders;
+use super::scalars::{to_text, to_texts, to_values};
+use crate::json::{JsonError, from_value};
 use crate::protocol::edit::unique_operation_name;
 use crate::protocol::file::{
     CaptureSpec, ExpectationList, FORM_CONTENT_TYPE, FailureAction, FlowStepOptions, MultipartSpec,
@@ -62,6 +64,13 @@ pub(super) struct ShortStep {
     /// For each name, a JSON pointer, or an object with `regex`, `header`, `cookie` or `location`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     capture: BTreeMap<String, Value>,
+    /// By the name of a capture, a value of `set`. The capture is taken from the item of a list that
+    /// shows the UUID in this value.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    find_by: BTreeMap<String, String>,
+    /// The request that deletes each of its records after the load, such as `{delete: /notes/${id}}`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cleanup: Option<Box<ShortStep>>,
     /// The pause after its response, such as `2s` or `1s..3s`.
     #[serde(skip_serializing_if = "Option::is_none")]
     think: Option<Value>,
@@ -89,11 +98,6 @@ impl ShortStep {
         is_repeated: bool,
     ) -> ShortStep {
         let request = &operation.request;
-        let path_for = |method| (request.method == method).then(|| request.path.clone());
-        let form = request
-            .content_type
-            .as_ref()
-            .and_then(|_| decode_form(request.body.as_ref()?.as_str()?));
         let has_own_name =
             operation.name != unique_operation_name("", request, &mut BTreeSet::new());
         let captures = operation.capture.iter().map(|(name, place)| match place {
@@ -101,22 +105,12 @@ impl ShortStep {
             place => (name.clone(), json!(place)),
         });
         ShortStep {
-            get: path_for(HttpMethod::Get),
-            post: path_for(HttpMethod::Post),
-            put: path_for(HttpMethod::Put),
-            patch: path_for(HttpMethod::Patch),
-            delete: path_for(HttpMethod::Delete),
-            head: path_for(HttpMethod::Head),
-            options: path_for(HttpMethod::Options),
             name: (has_own_name || is_repeated).then(|| operation.name.clone()),
             set: to_values(options.set),
-            headers: to_values(request.headers.clone()),
-            json: request.body.clone().filter(|body| !body.is_string()),
-            body: request.body.clone().filter(|body| body.is_string() && form.is_none()),
-            form,
-            multipart: (!request.multipart.is_empty()).then(|| json!(request.multipart)),
             expect: operation.expect.clone(),
             capture: captures.collect(),
+            find_by: operation.find_by.clone(),
+            cleanup: operation.cleanup.as_ref().map(|it| Box::new(ShortStep::from_request(it))),
             retry: options.retry,
             on_failure: options.on_failure,
             think: options.think,
@@ -125,7 +119,36 @@ impl ShortStep {
             effect: operation.effect,
             always_creates: operation.always_creates,
             changes_listed_records: operation.changes_listed_records,
+            ..ShortStep::from_request(request)
         }
+    }
+
+    fn from_request(request: &RequestSpec) -> ShortStep {
+        let path_for = |method| (request.method == method).then(|| request.path.clone());
+        let form = request
+            .content_type
+            .as_ref()
+            .and_then(|_| decode_form(request.body.as_ref()?.as_str()?));
+        ShortStep {
+            get: path_for(HttpMethod::Get),
+            post: path_for(HttpMethod::Post),
+            put: path_for(HttpMethod::Put),
+            patch: path_for(HttpMethod::Patch),
+            delete: path_for(HttpMethod::Delete),
+            head: path_for(HttpMethod::Head),
+            options: path_for(HttpMethod::Options),
+            headers: to_values(request.headers.clone()),
+            json: request.body.clone().filter(|body| !body.is_string()),
+            body: request.body.clone().filter(|body| body.is_string() && form.is_none()),
+            form,
+            multipart: (!request.multipart.is_empty()).then(|| json!(request.multipart)),
+            ..ShortStep::default()
+        }
+    }
+
+    /// The names of the values that it sets or captures.
+    pub fn supplied_names(&self) -> impl Iterator<Item = &String> {
+        self.set.keys().chain(self.capture.keys())
     }
 
     fn methods(&self) -> Vec<(HttpMethod, &String)> {
@@ -152,23 +175,34 @@ impl ShortStep {
     }
 
     /// Paths below its operation, and below the step. Outer ones first.
-    pub fn field_sources(&self) -> Vec<(&'static str, String)> {
-        let mut sources = vec![("", String::new()), (".request", String::new())];
+    pub fn field_sources(&self) -> Vec<(String, String)> {
+        let mut sources = vec![(String::new(), String::new()), (".request".into(), String::new())];
         sources.extend(self.methods().iter().map(|(method, _)| {
-            (".request.path", format!(".{}", method.name().to_ascii_lowercase()))
+            (".request.path".into(), format!(".{}", method.name().to_ascii_lowercase()))
         }));
-        sources.extend(self.body_fields().iter().map(|name| (".request.body", format!(".{name}"))));
+        let bodies = self.body_fields().into_iter();
+        sources.extend(bodies.map(|name| (".request.body".into(), format!(".{name}"))));
+        for (saved, written) in self.cleanup.iter().flat_map(|it| it.field_sources()) {
+            sources.push((format!(".cleanup{saved}"), format!(".cleanup{written}")));
+        }
         sources
     }
 
-    /// It has no name yet.
-    pub fn to_operation(&self) -> Result<OperationSpec, String> {
-        let request = self.to_request()?;
+    /// It has no name yet. It supplies its values to the `headers` of its flow.
+    pub fn to_operation(&self, headers: &mut FlowHeaders) -> Result<OperationSpec, String> {
+        let mut request = self.to_request()?;
+        headers.supply(self.set.keys());
+        headers.add_to(&mut request);
+        headers.supply(self.capture.keys());
+        let mut cleanup = self.cleanup.as_deref().map(ShortStep::to_cleanup).transpose()?;
+        cleanup.iter_mut().for_each(|request| headers.add_to(request));
         let captures =
             self.capture.iter().map(|(name, place)| Ok((name.clone(), read_capture(name, place)?)));
         let mut spec = OperationSpec {
             expect: self.expect.clone(),
             capture: captures.collect::<Result<_, String>>()?,
+            find_by: self.find_by.clone(),
+            cleanup,
             always_creates: self.always_creates,
             changes_listed_records: self.changes_listed_records,
             ..OperationSpec::without_key(String::new(), request)
@@ -177,6 +211,18 @@ impl ShortStep {
             spec.declare_effect(effect);
         }
         Ok(spec)
+    }
+
+    fn to_cleanup(&self) -> Result<RequestSpec, String> {
+        let request = self.to_request().map_err(|problem| format!("“cleanup” {problem}"))?;
+        let (written, of_request) = (json!(self), json!(ShortStep::from_request(&request)));
+        let mut fields = written.as_object().into_iter().flat_map(Map::keys);
+        let is_of_request =
+            |name: &str| of_request.get(name).is_some() || self.body_fields().contains(&name);
+        match fields.find(|name| !is_of_request(name)) {
+            Some(name) => Err(format!("“{name}” has no effect in “cleanup”: leave it out")),
+            None => Ok(request),
+        }
     }
 
     fn to_request(&self) -> Result<RequestSpec, String> {
@@ -213,7 +259,7 @@ impl ShortStep {
     }
 }
 
-/// A request of `client_setup`, written like a step or as in the long form.
+/// A request of a setup or a teardown, written like a step or as in the long form.
 #[derive(Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(try_from = "Map<String, Value>")]
@@ -228,13 +274,13 @@ impl TryFrom<Map<String, Value>> for SetupStep {
             return from_value(&fields.into()).map(SetupStep).map_err(describe);
         }
         let mut only_in_flows =
-            ["set", "think", "retry", "on_failure", "enabled", "changes_listed_records"]
-                .into_iter();
+            ["set", "think", "retry", "on_failure", "enabled", "find_by", "cleanup"].into_iter();
         if let Some(name) = only_in_flows.find(|name| fields.contains_key(*name)) {
-            return Err(format!("“{name}” has no effect in a setup: leave it out"));
+            return Err(format!("“{name}” has no effect in a setup or a teardown: leave it out"));
         }
         let step: ShortStep = from_value(&fields.into()).map_err(describe)?;
-        Ok(SetupStep(StepSpec::from_operation(step.to_operation()?)))
+        let spec = StepSpec::from_operation(step.to_operation(&mut FlowHeaders::default())?);
+        Ok(SetupStep(StepSpec { changes_listed_records: step.changes_listed_records, ..spec }))
     }
 }
 
@@ -245,20 +291,6 @@ pub(super) fn move_type_to_headers(request: &mut RequestSpec) {
     let stated = request.content_type.take_if(|kind| !is_form(kind));
     let needed = stated.filter(|kind| text.is_some() || kind != JSON_CONTENT_TYPE);
     request.headers.extend(needed.map(|kind| ("Content-Type".into(), kind)));
-}
-
-/// YAML reads an unquoted `2` as a number.
-fn to_text(value: &Value) -> String {
-    let (text, _) = text_of_value(value);
-    digits_of_placeholder(&text).unwrap_or(&text).into()
-}
-
-pub(super) fn to_values(texts: BTreeMap<String, String>) -> BTreeMap<String, Value> {
-    texts.into_iter().map(|(name, text)| (name, text.into())).collect()
-}
-
-pub(super) fn to_texts(values: &BTreeMap<String, Value>) -> BTreeMap<String, String> {
-    values.iter().map(|(name, value)| (name.clone(), to_text(value))).collect()
 }
 
 fn read_capture(name: &str, place: &Value) -> Result<CaptureSpec, String> {
