@@ -1,4 +1,4 @@
-//! Runs the examples of docs/your-api.md and docs/reference/long-form.md against a small server.
+//! Runs the examples of docs/your-api.md against a small server.
 
 use std::fs;
 use std::process::Output;
@@ -13,10 +13,7 @@ use crate::fwit_command;
 
 /// The manual's code block with this name, for the server at `url`.
 fn example(name: &str, url: &str) -> String {
-    let page = concat!(
-        include_str!("../../../docs/your-api.md"),
-        include_str!("../../../docs/reference/long-form.md")
-    );
+    let page = include_str!("../../../docs/your-api.md");
     let (_, rest) = page.split_once(&format!(" example={name}\n")).unwrap();
     rest.split_once("```").unwrap().0.replace("https://api.example", url)
 }

@@ -421,7 +421,7 @@ pub fn is_document(text: &str) -> bool {
 
 const IMPORTED_DOCUMENT_KEYS: [&str; 3] = ["log", "openapi", "swagger"];
 /// They only send a text to the worker, where [`read_if_plan`] decides. The page has no YAML parser.
-const PLAN_KEYS: [&str; 3] = ["steps", "flows", "cluster"];
+const PLAN_KEYS: [&str; 4] = ["steps", "flows", "protocol", "cluster"];
 
 fn has_any_key(text: &str, keys: &[&str]) -> bool {
     let has_key = |key: &str| {
