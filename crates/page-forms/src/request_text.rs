@@ -103,11 +103,12 @@ pub(crate) fn repeated_header(text: &str) -> Option<&str> {
     names.filter(|name| !name.is_empty()).find(|name| !seen.insert(name.to_ascii_lowercase()))
 }
 
-/// A number alone is in seconds, also at an end of a range.
+/// A number alone has the unit at the other end of its range, or else is in seconds.
 pub(crate) fn parse_pause(text: &str) -> Option<Value> {
+    let unit = text.split(|c: char| !c.is_alphabetic()).find(|unit| !unit.is_empty());
     let with_unit = |part: &str| {
         let part = part.replace(' ', "");
-        if part.parse::<f64>().is_ok() { part + "s" } else { part }
+        if part.parse::<f64>().is_ok() { part + unit.unwrap_or("s") } else { part }
     };
     (!text.trim().is_empty())
         .then(|| Vec::from_iter(text.split("..").map(with_unit)).join("..").into())
@@ -152,5 +153,15 @@ pub fn parse_capture(text: &str) -> CaptureSpec {
         Some(name) => CaptureSpec::Cookie(name.into()),
         None if text.is_empty() || text.starts_with('/') => CaptureSpec::Pointer(text.into()),
         None => CaptureSpec::Header(text.into()),
+    }
+}
+
+#[cfg(test)]
+#[test]
+fn a_number_in_a_range_has_the_unit_of_the_other_end() {
+    for (typed, meant) in
+        [("100..300ms", "100ms..300ms"), ("1 .. 3", "1s..3s"), ("500ms..2s", "500ms..2s")]
+    {
+        assert_eq!(parse_pause(typed).unwrap(), meant);
     }
 }
