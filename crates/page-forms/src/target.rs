@@ -125,14 +125,10 @@ impl Target {
                 .is_ok_and(has_dependent_steps)
     }
 
-    /// Empties the form, except for the load.
-    pub fn begin_new_test(&mut self) {
-        self.choice = ProtocolChoice { is_from_menu: true, ..ProtocolChoice::default() };
-        let draft = &mut self.draft;
+    /// `draft` is that of a first visit. Its protocol is not chosen for any address.
+    pub fn for_new_test(mut draft: PlanDraft) -> Target {
         draft.set_field_text("name", "");
-        draft.thresholds.clear();
-        draft.chaos.clear();
-        draft.data.clear();
+        Target { draft, choice: ProtocolChoice { is_from_menu: true, ..ProtocolChoice::default() } }
     }
 
     /// Replaces the plan by its edited YAML.

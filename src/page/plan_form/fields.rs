@@ -9,7 +9,8 @@ use leptos::prelude::*;
 use super::EngineSwitch;
 use super::routing::RoutingControl;
 use crate::browser::click_guard::after_click;
-use crate::page::components::RadioSwitch;
+use crate::browser::focus;
+use crate::page::components::{RadioSwitch, render_button};
 use crate::page::state::{FormValidation, PlanFormState};
 
 const KINDS: [(LoadKind, &str); 3] = [
@@ -47,6 +48,21 @@ pub fn LoadFields(form: PlanFormState) -> impl IntoView {
         };
         view! { <TextField form field=form.draft.with_untracked(level_field) label unit value set /> }
     };
+    // They take the place of the size and the duration. Their field is under More settings.
+    let stages = Memo::new(move |_| form.draft.read().stages.trim().to_owned());
+    let stages_in_use = move || {
+        let remove = move || {
+            form.remember_for_undo("the removal of the stages");
+            form.edit_draft(|draft| draft.stages.clear());
+            focus::focus_when_rendered(&control_id(DURATION_FIELD));
+        };
+        view! {
+            <div class="field stages-in-use">
+                <span>"Stages"</span>
+                <p>{stages}{render_button("button-quiet", "Remove the stages", remove)}</p>
+            </div>
+        }
+    };
     view! {
         <div class="load-fields">
             <div class="field">
@@ -60,15 +76,17 @@ pub fn LoadFields(form: PlanFormState) -> impl IntoView {
                 />
             </div>
             <Show when=move || kind.get() != LoadKind::Capacity fallback=capacity_fields>
-                {level}
-                <TextField
-                    form
-                    field=DURATION_FIELD
-                    label="Duration"
-                    unit="s"
-                    value=Signal::derive(move || form.draft.read().field_text(DURATION_FIELD).unwrap_or_default())
-                    set=move |text: String| form.edit_draft(|draft| draft.set_field_text(DURATION_FIELD, text))
-                />
+                <Show when=move || stages.read().is_empty() fallback=stages_in_use>
+                    {level}
+                    <TextField
+                        form
+                        field=DURATION_FIELD
+                        label="Duration"
+                        unit="s"
+                        value=Signal::derive(move || form.draft.read().field_text(DURATION_FIELD).unwrap_or_default())
+                        set=move |text: String| form.edit_draft(|draft| draft.set_field_text(DURATION_FIELD, text))
+                    />
+                </Show>
             </Show>
             {move || (kind.get() == LoadKind::Sweep).then(|| own_field("repeats", "Repeats", "", |load| &mut load.repeats))}
             <RoutingControl form kind />

@@ -453,17 +453,16 @@ impl PlanFormState {
         }
     }
 
-    /// Empties the form, except for the load.
+    /// Nothing of the earlier test stays.
     pub fn begin_new_test(self) {
         self.remember_for_undo("New test");
-        self.restore_own_cluster();
+        self.own_cluster.set_value(None);
         self.show_nodes_in_box();
         self.test.set(None);
         self.address_cache.write().clear();
-        self.load.write().routings = ComparedRoutings::default();
+        self.load.set(LoadDraft::default());
 
-        let mut target = self.current_target();
-        target.begin_new_test();
+        let target = Target::for_new_test(default_draft());
         self.replace_draft(target.draft);
         self.target.choice.set(target.choice);
         self.target.text.set(String::new());

@@ -179,6 +179,34 @@ fn undo_brings_back_the_whole_test() {
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
 }
 
+#[test]
+fn stages_are_on_the_first_screen_and_a_new_test_has_nothing_of_the_earlier_one() {
+    let page = PageServer::serve().unwrap();
+    let browser = open_form(&page);
+    let url = "http://127.0.0.1:9";
+    let all_settings = || {
+        paste_list(&browser, url, &["/a"]);
+        wait_for_rows(&browser, &["/a".into()]);
+        let fields =
+            "return [...document.querySelectorAll('.load-fields input, .more-body [id^=f-]')]
+            .map((field) => [field.id, field.value, field.checked]);";
+        (text_of(&browser, "#start-sentence"), browser.eval(fields, &[]).unwrap())
+    };
+    let first = all_settings();
+    type_into(&browser, "f-load-timeout_ms", "700");
+    type_into(&browser, "f-load-stages", "2 for 1s, 25 for 4s");
+    assert!(text_of(&browser, ".load-fields").contains("2 for 1s, 25 for 4s"));
+    wait(&browser, "!document.querySelector('#f-load-entities, #f-load-duration_s')");
+    click_button(&browser, "Remove the stages");
+    wait(&browser, "document.activeElement.id === 'f-load-duration_s'");
+    click_button(&browser, "Undo");
+    wait(&browser, "document.querySelector('.stages-in-use')");
+
+    click_button(&browser, "New test");
+    wait_for_rows(&browser, &[]);
+    assert_eq!(all_settings(), first);
+}
+
 /// The model is the list of paths, and the lists before each step that Undo takes back.
 #[test]
 fn random_sequences_lose_no_edit_and_the_rows_are_what_is_sent() {

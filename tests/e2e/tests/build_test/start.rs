@@ -219,6 +219,7 @@ fn change_form(
         let new_test = "[...document.querySelectorAll('.found > button')].find((b) => b.innerText === 'New test')?.click();";
         browser.eval(new_test, &[]).unwrap();
         wait_until_read(browser);
+        shorten_load(browser);
     }
     match change {
         0 => fill_field(browser, BOX, &format!("{url}/health")),

@@ -92,13 +92,13 @@ fn the_form_knows_its_test_and_compares_only_plain_runs_of_it() {
         fill_field(&browser, BOX, &format!("curl {url}/a\ncurl {url}/b"));
         wait(&browser, "document.getElementById('f-add')");
         type_into(&browser, "f-name", name);
+        for (id, text) in
+            [("f-load-duration_s", "1"), ("f-load-warmup_s", "0"), ("f-load-entities", "4")]
+        {
+            fill_field(&browser, id, text);
+        }
     };
     paste("orders");
-    for (id, text) in
-        [("f-load-duration_s", "1"), ("f-load-warmup_s", "0"), ("f-load-entities", "4")]
-    {
-        fill_field(&browser, id, text);
-    }
     let first = start(&browser);
 
     go(&browser, "#/");
