@@ -507,7 +507,7 @@ fn PlanActions() -> impl IntoView {
         <div class="plan-actions">
             <div class="row">
                 {button("Check connections", cannot_send, Box::new(check))}
-                {button("Send one of each", cannot_send, Box::new(move |_| trial::start_trial(form, engine, notices)))}
+                {button("Send one of each", cannot_send, Box::new(move |_| trial::start_trial(actions)))}
                 {button("Measure browser overhead", Signal::derive(move || is_busy.get() || engine.sends_natively()), Box::new(calibrate))}
                 {button("Copy link", false.into(), Box::new(move |plan| actions.copy_plan_link(&plan)))}
                 {button("Save plan", false.into(), Box::new(save))}

@@ -6,6 +6,7 @@ use fwit_plan::plan::serialization::{parse_plan, plan_to_json};
 use fwit_plan::plan::source::{WrittenKind, detect_written_kind, to_plain_json};
 use fwit_plan::plan::written_yaml::{invalid_draft_to_yaml, plan_to_short_yaml, plan_to_yaml};
 use fwit_plan::protocol::file::{AuthSpec, ProtocolFile};
+use fwit_plan::secret::SECRET_MASK;
 
 use crate::request_list::parse_draft_protocol;
 
@@ -30,6 +31,13 @@ pub fn draft_to_yaml(draft: &PlanDraft) -> String {
 
 /// The text is YAML or JSON. The error has a line for each problem.
 pub(crate) fn read_plan_text(text: &str) -> Result<PlanDraft, String> {
+    // After a reload, the editor has masks in the place of secrets.
+    if let Some(index) = text.lines().position(|line| line.contains(SECRET_MASK)) {
+        let line = index + 1;
+        return Err(format!(
+            "line {line}: replace {SECRET_MASK} by the secret, which was not kept."
+        ));
+    }
     let json = to_plain_json(text.as_bytes())?;
     let plan = parse_plan(&String::from_utf8_lossy(&json))
         .map_err(|problems| Vec::from_iter(problems.iter().map(ToString::to_string)).join("\n"))?;

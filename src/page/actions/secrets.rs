@@ -21,6 +21,15 @@ pub struct SecretsRequest {
 }
 
 impl PageActions {
+    /// Calls `send` with the plan, once it has all its secrets.
+    pub fn with_secrets_of(self, plan: Plan, send: impl Fn(Plan) + Clone + Send + Sync + 'static) {
+        let (masked, send_later) = (plan.clone(), send.clone());
+        let start = move |secrets: &_| plan_with_secrets(&masked, secrets).map(&send_later);
+        if !self.ask_for_missing_secrets(&[&plan], start) {
+            send(plan);
+        }
+    }
+
     /// Returns whether a secret is missing. Then `start` is called once the user has entered it.
     pub(super) fn ask_for_missing_secrets(
         self,

@@ -20,7 +20,8 @@ pub(super) const YAML_ID: &str = "f-yaml";
 
 #[component]
 pub(super) fn StepList() -> impl IntoView {
-    let PageActions { plan_form: form, engine, notices, .. } = expect_context();
+    let actions = expect_context::<PageActions>();
+    let PageActions { plan_form: form, engine, .. } = actions;
     let rows = Memo::new(move |_| form.draft.with(list_rows));
     let results = Memo::new(move |_| {
         let tried = engine.tried_draft.read();
@@ -82,7 +83,7 @@ pub(super) fn StepList() -> impl IntoView {
                 <span class="spacer"></span>
                 {render_button("button-quiet", "Add request", add_row)}
                 {render_button("button-quiet", "Edit as YAML", move || form.open_yaml())}
-                <button type="button" class="button" disabled=move || engine.trial.get() == TrialState::Running on:click=move |_| start_trial(form, engine, notices)>
+                <button type="button" class="button" disabled=move || engine.trial.get() == TrialState::Running on:click=move |_| start_trial(actions)>
                     {move || if results.read().is_empty() { "Send one of each" } else { "Repeat the trial" }}
                 </button>
             </div>

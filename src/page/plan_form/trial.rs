@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use fwit_engine::diagnostics::trial::{TrialReport, TrialRequestResult};
-use fwit_plan::plan::PlanDraft;
+use fwit_plan::plan::{Plan, PlanDraft};
 use fwit_quantities::units::{Micros, capitalize};
 use fwit_view_model::run::messages::{
     SendScope, describe_trial, describe_withheld_in_trial, existing_records_warning,
@@ -11,15 +11,22 @@ use fwit_view_model::run::messages::{
 use leptos::prelude::*;
 
 use crate::browser::focus;
+use crate::page::actions::PageActions;
 use crate::page::components::{Badge, BadgeTone};
-use crate::page::state::{EngineClient, NoticeQueue, PlanFormState, TrialState};
+use crate::page::state::{EngineClient, PlanFormState, TrialState};
 use crate::page::unproven_create::render_always_creates_offer;
 
 pub(super) const NOT_FOUND: u16 = 404;
 
 /// Starts a trial, and moves the focus to its report.
-pub(super) fn start_trial(form: PlanFormState, engine: EngineClient, notices: NoticeQueue) {
-    let Some(plan) = super::plan_or_show_problems(form) else { return };
+pub(super) fn start_trial(actions: PageActions) {
+    if let Some(plan) = super::plan_or_show_problems(actions.plan_form) {
+        actions.with_secrets_of(plan, move |plan| confirm_and_send(actions, plan));
+    }
+}
+
+fn confirm_and_send(actions: PageActions, plan: Plan) {
+    let PageActions { plan_form: form, engine, notices, .. } = actions;
     let warning = existing_records_warning(&[&plan], SendScope::Trial);
     let start = move |()| {
         engine.tried_draft.set(form.draft.get_untracked());

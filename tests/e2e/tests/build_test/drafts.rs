@@ -207,6 +207,32 @@ fn stages_are_on_the_first_screen_and_a_new_test_has_nothing_of_the_earlier_one(
     assert_eq!(all_settings(), first);
 }
 
+#[test]
+fn a_mask_is_never_sent_and_a_trial_asks_for_its_secret() {
+    let (url, log) = serve_api();
+    let page = PageServer::serve().unwrap();
+    let browser = open_form(&page);
+    paste_list(&browser, &url, &["/a"]);
+    click_button(&browser, "Edit as YAML");
+    let yaml = |step: &str| format!("url: {url}\nsteps: [{{{step}}}]");
+    type_into(&browser, "f-yaml", &yaml("post: /in, form: {password: 'p@ss/word'}"));
+    wait(&browser, "!document.querySelector('form [aria-busy=true], #text-problems p')");
+    reload(&browser);
+    type_into(&browser, "f-yaml", &value_of(&browser, "f-yaml").replace("/in", "/on"));
+    wait_for_text(&browser, "line 2: replace •••••• by the secret");
+
+    let mask = fwit_plan::secret::redact_header("Authorization", "Bearer abc");
+    type_into(&browser, "f-yaml", &yaml(&format!("get: /b, headers: {{Authorization: '{mask}'}}")));
+    click_button(&browser, "Edit as steps");
+    wait_for_rows(&browser, &["/b".into()]);
+    click_button(&browser, "Send one of each");
+    type_into(&browser, "f-secret-0", "Bearer typed");
+    click(&browser, "#secrets .button-main");
+    wait(&browser, "document.querySelector('.request-result [data-tone=good]')");
+    let expected = ["GET", "/b", "Bearer typed"].map(String::from);
+    assert!(log.lock().unwrap().contains(&expected), "{log:?}");
+}
+
 /// The model is the list of paths, and the lists before each step that Undo takes back.
 #[test]
 fn random_sequences_lose_no_edit_and_the_rows_are_what_is_sent() {
