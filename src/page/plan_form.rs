@@ -141,6 +141,7 @@ fn plan_or_show_problems(form: PlanFormState) -> Option<Plan> {
                 }
             }
         }
+        _ if let Some(field_id) = form.target.refused_row_field() => field_id,
         Ok(plan) => return Some(plan),
         Err(_) if draft.nodes.is_empty() && !draft.is_simulated() => control_id(BOX_FIELD),
         Err(_) => control_id(&form.validation.problems.read_untracked().first()?.field),

@@ -39,6 +39,9 @@ pub(super) fn StepList() -> impl IntoView {
         form.draft.with(RequestList::from_draft).is_some_and(|list| list.is_in_order())
     });
     let add_row = move || {
+        if let Some(field_id) = form.target.refused_row_field() {
+            return focus::reveal_and_focus(&field_id);
+        }
         form.edit_requests(|requests| {
             let id = requests.add_row();
             list.open.set(Some(id));

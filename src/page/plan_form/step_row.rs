@@ -163,6 +163,9 @@ pub(super) fn render_row(handle: RowHandle) -> AnyView {
     let RowHandle { list, id, row, result } = handle;
     let is_open = Memo::new(move |_| list.open.get() == Some(id));
     let toggle = move |_| {
+        if let Some(field_id) = handle.form().target.refused_row_field() {
+            return focus::reveal_and_focus(&field_id);
+        }
         handle.form().target.row_text.set(None);
         list.open.set((!is_open.get_untracked()).then_some(id));
     };

@@ -911,6 +911,12 @@ impl TargetBox {
         (self.masked_text.get(), self.choice.get())
     }
 
+    /// The ID of the field of a row whose text was refused. That row stays open.
+    pub fn refused_row_field(self) -> Option<String> {
+        let typed = self.row_text.get_untracked()?;
+        typed.problem.is_some().then_some(typed.field_id)
+    }
+
     fn is_reading(self, source: &Source) -> bool {
         Arc::ptr_eq(&self.source.read_value().text, &source.text)
     }

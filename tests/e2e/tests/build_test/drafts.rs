@@ -233,6 +233,23 @@ fn a_mask_is_never_sent_and_a_trial_asks_for_its_secret() {
     assert!(log.lock().unwrap().contains(&expected), "{log:?}");
 }
 
+#[test]
+fn refused_text_in_a_row_stays_and_nothing_is_sent() {
+    let (url, log) = serve_api();
+    let page = PageServer::serve().unwrap();
+    let browser = open_form(&page);
+    paste_list(&browser, &url, &["/a", "/b"]);
+    click(&browser, ".request-title");
+    type_into(&browser, "row-headers", "A: 1\na: 2");
+    for button in [".requests > .row > .button", ".request:not(.is-open) .request-title"] {
+        leave_field(&browser);
+        click(&browser, button);
+        wait(&browser, "document.activeElement.id === 'row-headers'");
+        assert_eq!(value_of(&browser, "row-headers"), "A: 1\na: 2");
+    }
+    assert!(log.lock().unwrap().iter().all(|[_, path, _]| path == "/"), "{log:?}");
+}
+
 /// The model is the list of paths, and the lists before each step that Undo takes back.
 #[test]
 fn random_sequences_lose_no_edit_and_the_rows_are_what_is_sent() {
