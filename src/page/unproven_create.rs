@@ -21,8 +21,7 @@ pub fn render_always_creates_offer(name: String, on_set: fn()) -> Option<AnyView
          a record that existed before."
     );
     let allow = move |_| {
-        form.remember_for_undo("“always_creates”");
-        form.edit_requests(|list| list.set_always_creates(&name));
+        form.edit_requests("“always_creates”", |list| list.set_always_creates(&name));
         on_set();
     };
     let offer = view! {

@@ -23,21 +23,38 @@ pub struct UndoHistory<T> {
     /// The latest step is the last.
     undo: Vec<Step<T>>,
     redo: Vec<Step<T>>,
+    /// Whether the user is still typing the change of the latest step.
+    #[serde(default)]
+    is_step_open: bool,
 }
 
 impl<T> Default for UndoHistory<T> {
     fn default() -> Self {
-        UndoHistory { undo: Vec::new(), redo: Vec::new() }
+        UndoHistory { undo: Vec::new(), redo: Vec::new(), is_step_open: false }
     }
 }
 
 impl<T: PartialEq> UndoHistory<T> {
     /// Call it with the contents that `action` is about to replace.
     pub fn record(&mut self, action: &str, contents: T) {
+        self.end_step();
         self.redo.clear();
         self.undo.pop_if(|latest| latest.contents == contents);
         self.undo.push(Step { action: action.into(), contents });
         self.undo.drain(..self.undo.len().saturating_sub(MAX_STEPS));
+    }
+
+    /// Further changes belong to the latest step, until [`UndoHistory::end_step`] or another step.
+    pub fn keep_step_open(&mut self) {
+        self.is_step_open = true;
+    }
+
+    pub fn is_step_open(&self) -> bool {
+        self.is_step_open
+    }
+
+    pub fn end_step(&mut self) {
+        self.is_step_open = false;
     }
 
     /// The action that a step in this direction undoes or repeats.
@@ -48,6 +65,7 @@ impl<T: PartialEq> UndoHistory<T> {
 
     /// Returns the contents to show. A step in the other direction brings `current` back.
     pub fn step(&mut self, direction: Direction, current: T) -> Option<T> {
+        self.end_step();
         let (from, to) = match direction {
             Direction::Undo => (&mut self.undo, &mut self.redo),
             Direction::Redo => (&mut self.redo, &mut self.undo),

@@ -42,7 +42,7 @@ pub(super) fn StepList() -> impl IntoView {
         if let Some(field_id) = form.target.refused_row_field() {
             return focus::reveal_and_focus(&field_id);
         }
-        form.edit_requests(|requests| {
+        form.edit_requests("the new request", |requests| {
             let id = requests.add_row();
             list.open.set(Some(id));
             focus::focus_when_rendered("row-path");

@@ -90,7 +90,6 @@ impl RowHandle {
     fn edit(self, edit: RowEdit) {
         // Another request takes the place of this one.
         if matches!(edit, RowEdit::Remove | RowEdit::Role(_)) {
-            self.form().remember_for_undo("the change of the list");
             self.form().target.row_text.set(None);
             self.list.open.set(None);
             focus::focus_when_rendered("f-mix");
@@ -101,7 +100,8 @@ impl RowHandle {
 
     fn try_edit(self, edit: RowEdit) -> Result<(), String> {
         let mut result = Ok(());
-        self.form().edit_requests(|list| result = list.edit_row(self.id, edit));
+        self.form()
+            .edit_requests("the change of the list", |list| result = list.edit_row(self.id, edit));
         result
     }
 

@@ -439,10 +439,14 @@ impl PlanFormState {
         self.target.added_text.set(text);
     }
 
-    /// From the first edit on, the list is the test.
-    pub fn edit_requests(self, edit: impl FnOnce(&mut RequestList)) {
-        let Some(mut list) = self.draft.with_untracked(RequestList::from_draft) else { return };
+    /// From the first edit on, the list is the test. Undo calls the edit `action`.
+    pub fn edit_requests(self, action: &str, edit: impl FnOnce(&mut RequestList)) {
+        let Some(before) = self.draft.with_untracked(RequestList::from_draft) else { return };
+        let mut list = before.clone();
         edit(&mut list);
+        if list != before {
+            self.remember_before_text(action);
+        }
         self.edit_draft(|draft| list.write_to(draft));
         self.adopt_list();
     }
@@ -470,7 +474,7 @@ impl PlanFormState {
     }
 
     pub fn open_yaml(self) {
-        self.remember_for_undo("the YAML edit");
+        self.history.write().end_step();
         self.list_nodes_in_box();
         let draft_json = self.draft.with_untracked(json::to_compact_string);
         self.engine.get_value().send_request(WriteYaml { draft_json }, move |reply| match reply {
@@ -518,8 +522,7 @@ impl PlanFormState {
     }
 
     pub fn set_in_order(self, is_in_order: bool) {
-        self.remember_for_undo("the switch");
-        self.edit_requests(|list| list.set_in_order(is_in_order));
+        self.edit_requests("the switch", |list| list.set_in_order(is_in_order));
     }
 
     /// Tracks whether the user is asked how to import the text. A recording that has failed in one way
@@ -659,7 +662,13 @@ impl PlanFormState {
         // Typed commands are applied after each key, but count as one step.
         let is_typed_on = has_requests(&self.target.masked_text.read_untracked());
         if source.purpose != TextPurpose::EditYaml && has_requests(&source.text) && !is_typed_on {
-            self.remember_before_text();
+            self.remember_before_text("paste");
+        }
+        // The same holds for all that is typed while the editor is open.
+        if source.purpose == TextPurpose::EditYaml && !self.history.read_untracked().is_step_open()
+        {
+            self.remember_before_text("the YAML edit");
+            self.history.write().keep_step_open();
         }
         if applied.is_plan && source.purpose != TextPurpose::EditYaml {
             self.end_test_unless_same_plan(&target.draft);

@@ -63,9 +63,9 @@ impl PlanFormState {
     }
 
     /// Like [`PlanFormState::remember_for_undo`], but without the text that replaces the draft.
-    pub(super) fn remember_before_text(self) {
+    pub(super) fn remember_before_text(self, action: &str) {
         let contents = FormContents { unapplied: UnappliedText::default(), ..self.contents() };
-        self.history.write().record("paste", contents);
+        self.history.write().record(action, contents);
     }
 
     pub fn undo_or_redo(self, direction: Direction) {

@@ -250,6 +250,36 @@ fn refused_text_in_a_row_stays_and_nothing_is_sent() {
     assert!(log.lock().unwrap().iter().all(|[_, path, _]| path == "/"), "{log:?}");
 }
 
+#[test]
+fn each_edit_of_a_row_is_one_step_of_undo_and_looking_at_the_yaml_is_none() {
+    let page = PageServer::serve().unwrap();
+    let browser = open_form(&page);
+    let rows_are = |paths: [&str; 2]| wait_for_rows(&browser, &paths.map(String::from));
+    paste_list(&browser, "http://127.0.0.1:9", &["/a", "/b"]);
+    click(&browser, "#f-in-order");
+    click(&browser, ".request:has(.grip) .request-title");
+    type_into(&browser, "row-pause", "2s");
+    leave_field(&browser);
+    click_button(&browser, "Move down");
+    rows_are(["/b", "/a"]);
+
+    click_button(&browser, "Undo");
+    rows_are(["/a", "/b"]);
+    wait_for_text(&browser, "Pause 2s");
+    click_button(&browser, "Edit as YAML");
+    click_button(&browser, "Edit as steps");
+    click_button(&browser, "Redo");
+    rows_are(["/b", "/a"]);
+
+    click_button(&browser, "Edit as YAML");
+    type_into(&browser, "f-yaml", "url: http://127.0.0.1:9\nsteps:\n- get: /c\n- get: /d");
+    wait(&browser, "!document.querySelector('form [aria-busy=true], #text-problems p')");
+    click_button(&browser, "Edit as steps");
+    rows_are(["/c", "/d"]);
+    click_button(&browser, "Undo");
+    rows_are(["/b", "/a"]);
+}
+
 /// The model is the list of paths, and the lists before each step that Undo takes back.
 #[test]
 fn random_sequences_lose_no_edit_and_the_rows_are_what_is_sent() {
@@ -273,6 +303,7 @@ fn random_sequences_lose_no_edit_and_the_rows_are_what_is_sent() {
                     let open = "const title = document.querySelectorAll('.request-title')[args[0]];
                         if (title.ariaExpanded !== 'true') title.click();";
                     browser.eval(open, &[row.into()]).unwrap();
+                    earlier.push(paths.clone());
                     paths[row] = format!("/typed-{step}");
                     type_into(&browser, "row-path", &paths[row]);
                     if random.uniform_below(2) == 0 {
