@@ -419,7 +419,7 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
             data_lines: request.data_lines(),
         };
         // The key of an item is from a response.
-        let has_generated_key = request.item().is_none() && operation.sends_key();
+        let has_generated_key = request.item().is_none() && operation.has_generated_key;
         let captured = exchange.captured.iter().flat_map(|captured| &captured.values);
         let mut new_values = Vec::from_iter(captured.map(|(_, value)| value.text.clone()));
         new_values.extend(self.new_item.map(|item| item.borrow().key.unmasked().to_owned()));
@@ -432,7 +432,7 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
                 if has_generated_key { self.key } else { "" },
             ),
             user,
-            shared.redactor_for(request).with_secrets(&new_values),
+            &shared.redactor_for(request).with_secrets(&new_values),
         )
     }
 

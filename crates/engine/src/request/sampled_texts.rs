@@ -44,6 +44,15 @@ fn is_secret_label(name: &str) -> bool {
     is_secret_header(name) || name.eq_ignore_ascii_case("set-cookie")
 }
 
+/// The names, in lower case, of the labels that repeat a secret.
+fn names_with_secrets(labels: &str, redactor: &Redactor) -> Vec<String> {
+    if !redactor.has_known_secret(labels) {
+        return Vec::new();
+    }
+    let private = labels.lines().filter(|line| redactor.has_known_secret(line));
+    private.flat_map(parse_labels).map(|(name, _)| name.to_ascii_lowercase()).collect()
+}
+
 fn truncate(text: &str) -> Text {
     text[..text.floor_char_boundary(MAX_TEXT_BYTES)].into()
 }
@@ -55,35 +64,34 @@ impl SampledTexts {
         headers: Option<&ForeignText>,
         (id, key): (Option<&ForeignText>, &str),
         user: User,
-        mut redactor: Redactor,
+        redactor: &Redactor,
     ) -> SampledTexts {
         let mut labels =
             String::from_iter(url_values.iter().flat_map(|(name, value)| [name, ":", value, "\n"]));
         labels += headers.map_or("", ForeignText::unmasked);
-        let secrets = parse_labels(&labels).filter(|(name, _)| is_secret_label(name));
-        // The attributes of a cookie are no secrets.
-        let secrets = Vec::from_iter(
-            secrets.flat_map(|(_, value)| quotable_parts(value.split(';').next().unwrap_or(value))),
-        );
-        if !secrets.is_empty() {
-            redactor = redactor.with_secrets(&secrets);
-        }
-        let mut private_names = Vec::new();
-        if redactor.has_known_secret(&labels) {
-            let private = labels.lines().filter(|line| redactor.has_known_secret(line));
-            private_names
-                .extend(private.flat_map(parse_labels).map(|(name, _)| name.to_ascii_lowercase()));
-        }
         let id =
             id.filter(|id| !redactor.has_known_secret(id.unmasked())).cloned().unwrap_or_default();
         SampledTexts {
+            private_names: names_with_secrets(&labels, redactor),
             labels: labels.into(),
             has_headers: headers.is_some(),
-            private_names,
             id,
             key: key.into(),
             user,
         }
+    }
+
+    /// Has the secrets in its own labels. Only the requests that remain at the end need it.
+    fn own_redactor(&self, secret_names: &BTreeSet<&str>) -> Redactor {
+        if secret_names.is_empty() {
+            return Redactor::default();
+        }
+        let labels = parse_labels(self.labels.unmasked());
+        let secrets = labels.filter(|(name, _)| secret_names.contains(name));
+        // The attributes of a cookie are no secrets.
+        let secrets =
+            secrets.flat_map(|(_, value)| quotable_parts(value.split(';').next().unwrap_or(value)));
+        Redactor::default().with_secrets(&Vec::from_iter(secrets))
     }
 
     /// By name in lower case. A repeated header's values are joined, as in a browser.
@@ -141,8 +149,18 @@ pub(crate) fn add_texts(requests: &mut [(SampledRequest, &SampledTexts)], redact
     const ROUNDING_US: u64 = 1_000;
     let labels = Vec::from_iter(requests.iter().map(|(_, texts)| texts.labels()));
     let texts = Vec::from_iter(requests.iter().map(|(_, texts)| *texts));
-    let mut private =
-        BTreeSet::from_iter(texts.iter().flat_map(|it| &it.private_names).map(String::as_str));
+    // Whether a name is secret can depend on its capitals, as in `apiKey`.
+    let names = texts.iter().flat_map(|it| parse_labels(it.labels.unmasked()));
+    let mut secret_names = BTreeSet::new();
+    secret_names.extend(names.map(|(name, _)| name));
+    secret_names.retain(|name| is_secret_label(name));
+    let own_redactors = Vec::from_iter(texts.iter().map(|it| it.own_redactor(&secret_names)));
+    let repeating = Vec::from_iter(
+        (texts.iter().zip(&own_redactors))
+            .flat_map(|(texts, own)| names_with_secrets(texts.labels.unmasked(), own)),
+    );
+    let private = texts.iter().flat_map(|it| &it.private_names).chain(&repeating);
+    let mut private = BTreeSet::from_iter(private.map(String::as_str));
     // The names of server timings are listed under an empty label.
     let mut receivers = BTreeMap::new();
     for (labels, texts) in labels.iter().zip(&texts) {
@@ -179,7 +197,7 @@ pub(crate) fn add_texts(requests: &mut [(SampledRequest, &SampledTexts)], redact
             .then(|| shown.get(&(&**name, &**value)).cloned().unwrap_or_else(own))
     };
     let has_timings = !private.contains(SERVER_TIMING) && !private.contains("");
-    for ((request, texts), labels) in requests.iter_mut().zip(&labels) {
+    for (((request, texts), labels), own) in requests.iter_mut().zip(&labels).zip(&own_redactors) {
         request.has_headers = texts.has_headers;
         request.labels = labels.iter().filter_map(label_of).collect();
         let timings = labels
@@ -198,7 +216,10 @@ pub(crate) fn add_texts(requests: &mut [(SampledRequest, &SampledTexts)], redact
         let mask = |text: &ForeignText| {
             if text.is_empty() { Text::default() } else { truncate(&redactor.redact(text)) }
         };
-        (request.id, request.key) = (mask(&texts.id), mask(&texts.key));
+        request.key = mask(&texts.key);
+        if !own.has_known_secret(texts.id.unmasked()) {
+            request.id = mask(&texts.id);
+        }
         let lines =
             texts.user.data_lines.iter().map(|DataLine { file, line }| format!("{file}:{line}"));
         request.data_lines = truncate(&Vec::from_iter(lines).join(" "));
@@ -217,7 +238,7 @@ mod tests {
                 .clone()
                 .with_secrets(&Vec::from_iter(private.iter().map(|it| it.to_string())));
             let user = User { client: *client, data_lines: Vec::new() };
-            SampledTexts::new(&[], Some(&(*headers).into()), (None, ""), user, redactor)
+            SampledTexts::new(&[], Some(&(*headers).into()), (None, ""), user, &redactor)
         }));
         let mut requests = Vec::from_iter(
             texts.iter().map(|it| (SampledRequest::new("get".into(), 0, 9_000), it)),
@@ -238,6 +259,19 @@ mod tests {
             sample(&[(None, headers, &["acme"]), (None, headers, &[]), (None, headers, &[])]);
         for request in &requests {
             assert_eq!(labels_of(request), ["x-cache=HIT", "x-path=/"]);
+        }
+    }
+
+    #[test]
+    fn an_id_that_repeats_a_cookie_of_its_response_is_left_out() {
+        let headers = "Set-Cookie:sid=plain-session\n".into();
+        for (id, kept) in [("plain-session", ""), ("r-17", "r-17")] {
+            let (id, none) = (id.into(), Redactor::default());
+            let texts =
+                SampledTexts::new(&[], Some(&headers), (Some(&id), ""), User::default(), &none);
+            let mut requests = [(SampledRequest::new("get".into(), 0, 9), &texts)];
+            add_texts(&mut requests, &none);
+            assert_eq!(&*requests[0].0.id, kept);
         }
     }
 

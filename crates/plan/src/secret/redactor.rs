@@ -39,6 +39,9 @@ impl Redactor {
 
     #[must_use]
     pub fn with_secrets(self, secrets: &[String]) -> Redactor {
+        if secrets.is_empty() {
+            return self;
+        }
         self.with_mask(SecretMask::new(secrets.iter().map(String::as_str)))
     }
 
