@@ -121,6 +121,10 @@ pub fn times_compared_with_limit(
 /// The count and the sum of the censored times that belong in a mean: those that exceed the mean of
 /// themselves and the successful requests.
 pub fn censored_times_above_mean(events: &Histogram<u64>, censored: &Histogram<u64>) -> (u64, f64) {
+    // A mean visits every bucket, and the live view asks for each row every second.
+    if censored.is_empty() {
+        return (0, 0.0);
+    }
     let sum_of_events = histogram_mean(events) * events.len() as f64;
     let (mut count, mut sum) = (0_u64, 0.0);
     for (low, n) in recorded_buckets(censored).into_iter().rev() {
