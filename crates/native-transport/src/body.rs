@@ -332,7 +332,10 @@ mod tests {
 
     fn reader_for_encoding(encoding: &'static str, memory: &BodyMemoryBudget) -> BodyTextReader {
         let headers = [httparse::Header { name: "Content-Encoding", value: encoding.as_bytes() }];
-        BodyTextReader::new(&ResponseHead { status: 200, headers: &headers }, memory)
+        BodyTextReader::new(
+            &ResponseHead { status: 200, headers: &headers, body_length: None },
+            memory,
+        )
     }
 
     /// “data data data …”, 1,000 times.

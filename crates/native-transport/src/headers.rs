@@ -13,6 +13,8 @@ use http::header::{self, HeaderMap, HeaderName, HeaderValue};
 pub(crate) struct ResponseHead<'a> {
     pub status: u16,
     pub headers: &'a [httparse::Header<'a>],
+    /// Bytes, if the head states them.
+    pub body_length: Option<u64>,
 }
 
 impl<'a> ResponseHead<'a> {
@@ -24,6 +26,11 @@ impl<'a> ResponseHead<'a> {
     /// The first value, if it is ASCII.
     pub fn text(&self, name: &str) -> Option<&'a str> {
         ascii_text(self.values(name).next()?)
+    }
+
+    /// Whether its body is so short that it usually comes with the head.
+    pub fn has_short_body(&self) -> bool {
+        self.body_length.is_some_and(|bytes| bytes < 10_000)
     }
 
     /// Lines of `name:value`.
@@ -95,8 +102,6 @@ pub(crate) struct ResponseHeaders<'a> {
     /// The longest duration in `Server-Timing`, which is that of the whole handler.
     pub(crate) server_time: Option<Micros>,
     pub(crate) is_compressed: bool,
-    /// Whether its `Content-Length` is below 10,000, so that the body usually comes with the head.
-    pub(crate) is_short: bool,
     pub(crate) served_by: Option<&'a str>,
     pub(crate) request_id: Option<&'a str>,
 }
@@ -113,8 +118,6 @@ impl<'a> ResponseHeaders<'a> {
                 found.server_time = found.server_time.max(text().and_then(longest_server_timing));
             } else if name.eq_ignore_ascii_case("content-encoding") {
                 found.is_compressed |= ContentCoding::list(value).next().is_some();
-            } else if name.eq_ignore_ascii_case("content-length") {
-                found.is_short = value.len() <= 4;
             } else if name.eq_ignore_ascii_case("x-served-by") {
                 found.served_by = found.served_by.or_else(text);
             }
@@ -192,7 +195,7 @@ mod tests {
         let headers = Vec::from_iter(
             headers.iter().map(|(name, value)| httparse::Header { name, value: value.as_bytes() }),
         );
-        read(&ResponseHead { status: 200, headers: &headers })
+        read(&ResponseHead { status: 200, headers: &headers, body_length: None })
     }
 
     #[test]

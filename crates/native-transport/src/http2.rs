@@ -121,8 +121,10 @@ impl Http2Connection {
         let headers = Vec::from_iter(response.headers().iter().map(|(name, value)| {
             httparse::Header { name: name.as_str(), value: value.as_bytes() }
         }));
-        let inspected =
-            inspect(&ResponseHead { status: response.status().into(), headers: &headers });
+        let length = response.headers().get(http::header::CONTENT_LENGTH);
+        let body_length = length.and_then(|value| value.to_str().ok()?.parse().ok());
+        let status = response.status().into();
+        let inspected = inspect(&ResponseHead { status, headers: &headers, body_length });
         Ok((inspected, Http2Body { stream: response.into_body(), chunk: Bytes::new() }))
     }
 

@@ -163,7 +163,7 @@ impl ThreadHttpClient {
         completed.reply.status = head.status;
         completed.reply.is_compressed = found.is_compressed;
         self.copy_response_headers(head, &found, call.request, &mut completed.reply);
-        let expected_end = if found.is_short { arrived_at } else { Micros::MAX };
+        let expected_end = if head.has_short_body() { arrived_at } else { Micros::MAX };
         if call.header_demand.applies(head.status, expected_end) {
             completed.reply.all_headers = Some(head.to_lines().into());
         }

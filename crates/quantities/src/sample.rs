@@ -78,6 +78,7 @@ impl RequestSample {
 
     /// Splits the response time into its parts. Each part begins where the previous one ends, so
     /// their sum is the response time, to the clock's resolution.
+    #[inline]
     pub fn latency_breakdown(&self, timing: Option<&NetworkTiming>) -> LatencyBreakdown {
         let sent = self.sent;
         let done = self.done.max(self.sent);

@@ -55,6 +55,7 @@ pub struct RequestImportance {
 }
 
 impl RequestImportance {
+    #[inline]
     pub fn add(&mut self, op: usize, latency_us: u64, has_failed: bool, weight: f64) {
         if self.sums.len() <= op {
             self.sums.resize(op + 1, [0.0; 2]);
@@ -68,6 +69,7 @@ impl RequestImportance {
     }
 
     /// For the next request of an operation.
+    #[inline]
     pub fn scale_of(&self, op: usize) -> ImportanceScale {
         let [count, sum_us] = self.sums.get(op).copied().unwrap_or_default();
         ImportanceScale {
@@ -86,12 +88,14 @@ pub struct ImportanceScale {
 }
 
 impl ImportanceScale {
+    #[inline]
     pub fn importance(self, latency_us: u64, has_failed: bool) -> f64 {
         let factor = if has_failed { self.of_failure } else { latency_us as f64 / self.mean_us };
         self.base * (1.0 + factor)
     }
 
     /// The latency from which a successful request has this importance, µs.
+    #[inline]
     pub fn latency_us_for(self, importance: f64) -> u64 {
         (self.mean_us * (importance / self.base - 1.0)) as u64
     }

@@ -160,8 +160,11 @@ impl ResponseReader {
                 return Err(httparse::Error::Status.into());
             }
             if status >= 200 || status == 101 {
-                let head = ResponseHead { status, headers };
+                let mut head = ResponseHead { status, headers, body_length: None };
                 (self.position, self.keeps_alive) = find_framing(&head, is_http11, kind)?;
+                if let Position::Sized(bytes) = self.position {
+                    head.body_length = Some(bytes);
+                }
                 return Ok(Some(inspect(&head)));
             }
         }
