@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use self::flow::ShortFlow;
-use self::headers::{AUTHORIZATION, BasicCredentials, join_headers};
+use self::headers::{AUTHORIZATION, join_headers};
 use self::step::{SetupStep, ShortStep};
 use super::file::{LoadSection, PlanFile};
 use super::problem::ValidationProblem;
@@ -39,7 +39,8 @@ pub(super) struct ShortForm {
     headers: BTreeMap<String, Value>,
     /// The user and the password of every request, for HTTP Basic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    basic: Option<BasicCredentials>,
+    #[cfg_attr(test, schemars(with = "Option<headers::BasicCredentials>"))]
+    basic: Option<Value>,
     /// If true, each client keeps the cookies of its login or setup, which needs the native engine.
     /// If false, no cookies are kept. By default, each native pass keeps its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -214,6 +215,11 @@ impl ShortForm {
                 let Some(op) = op.filter(|op| located.insert(*op)) else { continue };
                 for (saved, written) in step.field_sources() {
                     add(&format!("operations.{op}{saved}"), &format!("{path}.{index}{written}"));
+                }
+                let of_flow = self.flows.get(flow).into_iter().flat_map(ShortFlow::header_sources);
+                for (name, written) in of_flow.filter(|(name, _)| !step.has_header(name)) {
+                    let saved = format!("operations.{op}.request.headers.{name}");
+                    add(&saved, &format!("flows.{flow}.{written}"));
                 }
             }
         }
@@ -428,6 +434,10 @@ mod tests {
             let error = read(&format!("  - {{{}}}", step.replace("SECRET", SECRET))).unwrap_err();
             assert!(!error.contains(SECRET), "{error}");
         }
+        for basic in ["a:SECRET", "[a, SECRET]", "{user: a, pass: SECRET}"] {
+            let error = read(&format!("basic: {}", basic.replace("SECRET", SECRET))).unwrap_err();
+            assert!(error.contains("needs two texts") && !error.contains(SECRET), "{error}");
+        }
         let plan =
             read(&format!("  - get: /a?page=2&k={SECRET}\nauth: {{prefix: Bearer {SECRET}}}"));
         let masked = crate::secret::without_secrets(to_plan_file(&plan.unwrap()));
@@ -473,7 +483,7 @@ mod tests {
             ("    on_failure: go", "steps.0.on_failure (line 4): unknown value"),
             ("  - get: ${file}", "steps.1.get (line 4): “file” is not known"),
             ("protocol: etcd", "steps (line 2): can't stand beside “protocol”"),
-            ("basic: {user: a}", "basic (line 4): missing field “password”"),
+            ("basic: {user: a}", "basic (line 4): needs two texts"),
             ("basic: {user: 'a:b', password: c}", "basic (line 4): HTTP Basic allows no colon"),
             (
                 "basic: {user: a, password: b}\nheaders: {authorization: c}",
@@ -518,6 +528,25 @@ mod tests {
         );
         assert_eq!(load("load: {rate: 5}").arrivals.unwrap(), "constant");
         assert!(load("load: {requests: 5}").duration_s > 10.0);
+    }
+
+    #[test]
+    fn literal_credentials_are_encoded_however_they_are_written() {
+        // From `printf 'a:b${€' | base64`.
+        let expected = "Basic YTpiJHvigqw=";
+        let shared = read("basic: {user: a, password: 'b${€'}").unwrap();
+        assert_eq!(shared.cluster.protocol.source_file().headers["Authorization"], expected);
+        let own = read("    headers: {authorization: 'Basic a:b${$}{€'}").unwrap();
+        let request = &own.cluster.protocol.source_file().operations[0].request;
+        assert_eq!(request.headers["authorization"], expected);
+    }
+
+    #[test]
+    fn a_problem_of_a_flows_header_is_reported_once_at_that_header() {
+        let yaml = "url: http://a\nflows:\n  a:\n    headers: {X: '${tokn}'}\n    steps: [{get: /a}, {get: /b}]";
+        let problems = parse_plan(&crate::yaml::to_json_text(yaml).unwrap()).unwrap_err();
+        let [problem] = &problems[..] else { panic!("{problems:?}") };
+        assert_eq!((&*problem.field, problem.line), ("flows.a.headers.X", Some(4)));
     }
 
     #[test]

@@ -295,6 +295,8 @@ impl<'t> WrittenFile<'t> {
             }
             problem.line = json::line_of_field(self.text, &problem.field).filter(|_| has_lines);
         }
+        // The steps of a flow repeat its headers.
+        problems.dedup();
         problems
     }
 

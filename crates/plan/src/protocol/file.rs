@@ -56,6 +56,7 @@ pub struct ProtocolFile {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub notes: String,
     /// Headers of every request.
+    #[serde(deserialize_with = "super::headers::deserialize_headers")]
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -1,7 +1,10 @@
 //! Checks the headers of a protocol, and knows those whose values fwit completes.
 
+use std::collections::BTreeMap;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use serde::{Deserialize, Deserializer};
 
 /// Headers that a browser does not let pages set (Fetch standard: forbidden request-headers), in
 /// addition to those that begin with `proxy-` and `sec-`.
@@ -68,8 +71,23 @@ pub(crate) fn plain_basic_credentials<'a>(name: &str, value: &'a str) -> Option<
 pub const BASIC_SCHEME: &str = "Basic ";
 
 /// The value of `Authorization` for `user:password` (RFC 7617).
-pub(crate) fn encode_basic_credentials(pair: &str) -> String {
+pub(super) fn encode_basic_credentials(pair: &str) -> String {
     format!("{BASIC_SCHEME}{}", STANDARD.encode(pair))
+}
+
+/// Reads a map of headers, and encodes Basic credentials that have no placeholder.
+pub(super) fn deserialize_headers<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<BTreeMap<String, String>, D::Error> {
+    const DOLLAR: &str = "${$}";
+    let mut headers = BTreeMap::<String, String>::deserialize(deserializer)?;
+    for (name, value) in &mut headers {
+        let pair = plain_basic_credentials(name, value);
+        if let Some(pair) = pair.filter(|pair| !pair.replace(DOLLAR, "").contains("${")) {
+            *value = encode_basic_credentials(&pair.replace(DOLLAR, "$"));
+        }
+    }
+    Ok(headers)
 }
 
 /// At the start of `Origin` or `Referer`, it stands for the origin of the node that gets the request.

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use super::FieldSources;
-use super::headers::{BasicCredentials, FlowHeaders, join_headers};
+use super::headers::{AUTHORIZATION, FlowHeaders, join_headers};
 use super::step::{SetupStep, ShortStep};
 use crate::plan::fields::OPEN_MODEL;
 use crate::plan::file::{FlowLoadEntry, PlanFile};
@@ -31,7 +31,8 @@ pub(super) struct ShortFlow {
     headers: BTreeMap<String, Value>,
     /// Its own credentials, instead of the plan's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    basic: Option<BasicCredentials>,
+    #[cfg_attr(test, schemars(with = "Option<super::headers::BasicCredentials>"))]
+    basic: Option<Value>,
     /// What its own clients send before the load, instead of the plan's `client_setup`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     client_setup: Option<Vec<SetupStep>>,
@@ -45,6 +46,12 @@ impl ShortFlow {
 
     pub fn has_only_steps(&self) -> bool {
         self.weight.is_none() && !self.has_own_load() && self.client_setup.is_none()
+    }
+
+    /// The name of each of its headers, and the path of its field.
+    pub fn header_sources(&self) -> impl Iterator<Item = (&str, String)> {
+        let headers = self.headers.keys().map(|name| (name.as_str(), format!("headers.{name}")));
+        headers.chain(self.basic.iter().map(|_| (AUTHORIZATION, "basic".into())))
     }
 
     fn has_own_load(&self) -> bool {

@@ -2,42 +2,44 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::Value;
 
 use super::scalars::{to_text, to_texts};
+use crate::json::from_value;
 use crate::plan::problem::ValidationProblem;
 use crate::protocol::file::RequestSpec;
-use crate::protocol::{BASIC_SCHEME, encode_basic_credentials, header_problems, placeholder_names};
+use crate::protocol::{BASIC_SCHEME, header_problems, placeholder_names};
 use crate::secret::has_placeholder;
 
 pub(super) const AUTHORIZATION: &str = "Authorization";
 
 /// Credentials for HTTP Basic. Both may have placeholders, such as the cells of a data file.
-#[derive(Serialize, Deserialize)]
+#[derive(Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields, expecting = "a map with “user” and “password”")]
+#[serde(deny_unknown_fields)]
 pub(super) struct BasicCredentials {
     user: Value,
     password: Value,
 }
 
 impl BasicCredentials {
-    fn to_header_value(&self) -> Result<String, &'static str> {
-        let is_text = |value: &Value| !(value.is_null() || value.is_array() || value.is_object());
-        if !is_text(&self.user) || !is_text(&self.password) {
-            return Err("needs two texts: put “user” and “password” in quotes");
-        }
-        let (user, password) = (to_text(&self.user), to_text(&self.password));
+    /// The value of its header, not yet encoded. The error quotes no value.
+    fn read_header_value(written: &Value) -> Result<String, &'static str> {
+        const ADVICE: &str = "needs two texts: write {user: \"NAME\", password: \"PASSWORD\"}";
+        let parsed = written.is_object().then(|| from_value(written).ok()).flatten();
+        let BasicCredentials { user, password } = parsed.ok_or(ADVICE)?;
+        let to_template = |value: Value| match to_text(&value) {
+            _ if value.is_null() || value.is_array() || value.is_object() => Err(ADVICE),
+            text if has_placeholder(&text) => Ok(text),
+            // A password may contain `${`.
+            text => Ok(text.replace("${$}", "$").replace("${", "${$}{")),
+        };
+        let (user, password) = (to_template(user)?, to_template(password)?);
         if user.contains(':') && !has_placeholder(&user) {
             return Err("HTTP Basic allows no colon in “user”: move the rest into “password”");
         }
-        let pair = format!("{user}:{password}");
-        // Placeholders are encoded for each request, once they have their values.
-        Ok(match placeholder_names(&pair).next() {
-            Some(_) => format!("{BASIC_SCHEME}{pair}"),
-            None => encode_basic_credentials(&pair),
-        })
+        Ok(format!("{BASIC_SCHEME}{user}:{password}"))
     }
 }
 
@@ -45,7 +47,7 @@ impl BasicCredentials {
 pub(super) fn join_headers(
     prefix: &str,
     headers: &BTreeMap<String, Value>,
-    basic: Option<&BasicCredentials>,
+    basic: Option<&Value>,
 ) -> Result<BTreeMap<String, String>, ValidationProblem> {
     let mut joined = to_texts(headers);
     for (name, value) in &joined {
@@ -58,7 +60,8 @@ pub(super) fn join_headers(
     if joined.keys().any(|name| name.eq_ignore_ascii_case(AUTHORIZATION)) {
         return Err(problem("sets the header “Authorization”, as “headers” does: remove one"));
     }
-    joined.insert(AUTHORIZATION.into(), basic.to_header_value().map_err(problem)?);
+    joined
+        .insert(AUTHORIZATION.into(), BasicCredentials::read_header_value(basic).map_err(problem)?);
     Ok(joined)
 }
 

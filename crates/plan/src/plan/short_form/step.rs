@@ -146,6 +146,10 @@ impl ShortStep {
         }
     }
 
+    pub fn has_header(&self, name: &str) -> bool {
+        self.headers.contains_key(name)
+    }
+
     /// The names of the values that it sets or captures.
     pub fn supplied_names(&self) -> impl Iterator<Item = &String> {
         self.set.keys().chain(self.capture.keys())

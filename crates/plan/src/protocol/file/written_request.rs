@@ -26,7 +26,7 @@ pub(crate) struct WrittenRequest {
     /// Content type of the body.
     #[serde(rename = "type")]
     pub content_type: Option<String>,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "crate::protocol::headers::deserialize_headers")]
     pub headers: BTreeMap<String, String>,
     /// The parts of a multipart body, instead of `body`.
     #[serde(default)]
