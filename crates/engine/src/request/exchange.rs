@@ -1,10 +1,12 @@
 //! An operation's request, and the result of its way through the nodes.
 
+use std::borrow::Cow;
+
 use fwit_plan::protocol::{
-    CapturedValues, DynamicValues as _, LoginStage, Operation, OperationArgs, Protocol,
-    ProtocolRequest, is_login_path,
+    BASIC_SCHEME, CapturedValues, DynamicValues as _, LoginStage, Operation, OperationArgs,
+    Protocol, ProtocolRequest, is_login_path,
 };
-use fwit_plan::secret::{ForeignHeaders, ForeignText};
+use fwit_plan::secret::{ForeignHeaders, ForeignText, quotable_parts};
 use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
@@ -379,6 +381,13 @@ impl<'a> OperationRequest<'a> {
             .as_ref()
             .and_then(|values| values.login_stage())
             .unwrap_or(self.operation.login_stage)
+    }
+
+    /// The parts of Basic credentials that were encoded from its values, which no longer match them.
+    pub fn encoded_credentials(&self) -> Vec<String> {
+        let Cow::Owned(headers) = &self.http.headers else { return Vec::new() };
+        let credentials = headers.get("authorization").filter(|it| it.starts_with(BASIC_SCHEME));
+        credentials.map(quotable_parts).unwrap_or_default()
     }
 
     /// Makes the transport return another header of the response.

@@ -1,14 +1,11 @@
 //! Sends one request from node to node, and interprets its last response.
 
-use std::borrow::Cow;
 use std::pin::pin;
 use std::rc::Rc;
 
 use futures_util::future::{Either, select};
-use fwit_plan::protocol::{
-    BASIC_SCHEME, CapturedValues, HttpStatusSet, LoginStage, Operation, OperationKind,
-};
-use fwit_plan::secret::{ForeignText, Redactor, quotable_parts};
+use fwit_plan::protocol::{CapturedValues, HttpStatusSet, LoginStage, Operation, OperationKind};
+use fwit_plan::secret::{ForeignText, Redactor};
 use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::{NetworkTiming, RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
@@ -510,15 +507,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// It has the session's secrets and the request's own data.
     pub(crate) fn redactor_for(&self, request: &OperationRequest<'_>) -> Redactor {
         let values = request.values.as_ref();
-        let mut redactor =
-            values.map_or_else(|| self.session.redactor(), |values| values.redactor());
-        // Once they are encoded together, a user and a password no longer match their cells.
-        if let Cow::Owned(headers) = &request.http.headers
-            && let Some(credentials) = headers.get("authorization")
-            && credentials.starts_with(BASIC_SCHEME)
-        {
-            redactor = redactor.with_secrets(&quotable_parts(credentials));
-        }
+        let redactor = values.map_or_else(|| self.session.redactor(), |values| values.redactor());
+        let redactor = redactor.with_secrets(&request.encoded_credentials());
         redactor.with_public_texts(self.planned_origins.clone())
     }
 

@@ -112,6 +112,9 @@ fn no_result_has_the_credentials_that_a_server_repeats() {
         let encoded = request.headers["authorization"].trim_start_matches("Basic ");
         request.path.starts_with("/items").then(|| (403, json!(format!("who is {encoded}?"))))
     });
+    let is_masked = |text: &str| {
+        text.contains("who is") && text.split("who is ").skip(1).all(|rest| rest.starts_with("…?"))
+    };
     let typed = NOTES.replace(r#""${users.password}""#, "'a b'");
     for (yaml, secrets) in [(NOTES, ["YW5uOnB3", "Z3Vlc3Q6MDA3"]), (&typed, ["YW5uOmEgYg", ":a b"])]
     {
@@ -119,10 +122,7 @@ fn no_result_has_the_credentials_that_a_server_repeats() {
         let saved = json!(scenario.run(&api).unwrap()).to_string();
         let trial = format!("{:?}", scenario.trial(&api));
         for text in [saved, trial] {
-            assert!(
-                text.contains("who is") && !secrets.iter().any(|it| text.contains(it)),
-                "{text}"
-            );
+            assert!(is_masked(&text) && !secrets.iter().any(|it| text.contains(it)), "{text}");
         }
     }
 }

@@ -269,7 +269,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     fn remember_private_texts(&mut self, sent: &OperationRequest<'_>, result: &Exchange) {
         let is_login = sent.operation.sends_password;
         let is_cell = |text: &str| sent.values.iter().any(|values| values.has_cell(text));
-        let sent = Vec::from_iter(sent.values.iter().flat_map(|values| values.private_texts()));
+        let values = sent.values.iter().flat_map(|values| values.private_texts());
+        let sent = Vec::from_iter(values.chain(sent.encoded_credentials()));
         let captured = result.captured.iter().flat_map(|captured| &captured.values);
         let tokens = result
             .reply()
