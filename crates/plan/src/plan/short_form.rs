@@ -510,6 +510,10 @@ mod tests {
                 "  - {post: /, capture: {a: /id}, cleanup: {delete: '/${a}', think: 1s}}",
                 "steps.1 (line 4): “think” has no effect in “cleanup”",
             ),
+            (
+                "  - {post: /, capture: {a: /id}, cleanup: {get: '/${a}'}}",
+                "steps.1.cleanup (line 4): only reads",
+            ),
             ("flows: {}", "steps (line 2): can't stand beside “flows”"),
             ("load: {iterations: 5}", "load.iterations (line 4): is not a field: write “passes”"),
             ("load: {passes: 5, requests: 5}", "load.passes (line 4): can't be used with"),

@@ -206,6 +206,10 @@ impl FlowRecords {
     fn link_cleanup(&mut self, create: usize, known: &KnownValues<'_>) -> Result<(), String> {
         let written = &known.file.operations;
         let Some(delete) = written[create].cleanup_operation() else { return Ok(()) };
+        let as_written = OperationSpec::without_key(String::new(), delete.request.clone());
+        if RequestEffect::of(&as_written) == RequestEffect::Read {
+            return Err("only reads: write the request that deletes, such as {delete: PATH}".into());
+        }
         let request = to_compact_string(&delete.request);
         let is_missing = |name: &&str| {
             matches!(Placeholder::from_name(name), Placeholder::Named(_))
@@ -222,8 +226,8 @@ impl FlowRecords {
             !has_own_key(&written[create]) && known.creator_of(name) == Some(create)
         };
         let id_name = address.last().filter(is_new_id).ok_or(
-            "must name a record that this step creates: by an ID that the step captures, which is \
-             not from a list, or by a value of “set” with ${uuid}. For a fixed path, use “teardown”",
+            "must name a record that this step creates: by a value of “set” with ${uuid}, or by an \
+             ID that it captures, from a list with “find_by”. For a fixed path, use “teardown”",
         )?;
         let earlier_requests = written[..create].iter().filter(|spec| spec.cleanup.is_some());
         let index = written.len() + earlier_requests.count();
