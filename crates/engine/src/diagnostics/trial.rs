@@ -17,6 +17,7 @@ use fwit_plan::protocol::{Operation, OperationKind};
 use fwit_plan::secret::SecretMask;
 use fwit_quantities::units::Micros;
 use fwit_run_file::text_format::format_count_with_noun;
+use fwit_run_file::workload::CleanupResult;
 
 use super::response_fields::list_response_fields;
 use crate::cluster::leader_search::{LeaderSearch, StatusWait};
@@ -74,6 +75,7 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
         results: Vec::new(),
         node_problems: None,
         refusal: None,
+        cleanup: CleanupResult::default(),
         successes: Vec::new(),
         private_texts: Arc::default(),
         secret_texts: Arc::default(),
@@ -112,6 +114,7 @@ struct Trial<'a, T, C> {
     successes: Vec<SuccessfulOperation>,
     /// Why no operation was sent after the setup.
     refusal: Option<String>,
+    cleanup: CleanupResult,
     /// The cells and captured values of all requests so far, because a later read may return them.
     private_texts: Arc<SecretMask>,
     /// Those without the `shown_captures`. They are masked among the fields of a response.
@@ -158,7 +161,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             if self.node_problems.is_none() {
                 self.connect_to_other_nodes().await;
             }
-            Cleanup::new(shared).delete_created_keys().await;
+            self.cleanup = Cleanup::new(shared).delete_created_keys().await;
         }
         for client in clients {
             for step in ClientLifecycle::new(shared).due_teardown_steps(client) {

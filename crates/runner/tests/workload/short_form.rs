@@ -106,6 +106,19 @@ fn a_trial_deletes_a_record_whose_name_it_has_generated() {
 }
 
 #[test]
+fn a_trial_says_why_its_cleanup_has_left_a_record() {
+    let steps = "steps: [{post: /items, capture: {id: /id}, cleanup: {delete: '/items/${id}'}}]";
+    let api = RestApi::default();
+    api.respond_instead(|request, _| (request.method == "DELETE").then(|| (403, json!("locked"))));
+    let problems = Scenario::from_short_form(steps).trial(&api).problems;
+    assert!(problems.len() == 1 && problems[0].contains("403: locked"), "{problems:?}");
+
+    api.respond_instead(|_, _| Some((200, json!({ "id": 7 }))));
+    let notes = Scenario::from_short_form(steps).trial(&api).notes.join(" ");
+    assert!(notes.contains("always_creates: true"), "{notes}");
+}
+
+#[test]
 fn no_result_has_the_credentials_that_a_server_repeats() {
     let api = RestApi::default();
     api.respond_instead(|request, _| {

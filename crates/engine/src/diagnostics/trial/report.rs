@@ -5,6 +5,7 @@ use fwit_plan::protocol::{
 };
 use fwit_plan::secret::{ForeignText, Redactor, is_secret_header, is_secret_name};
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::workload::{RemainingData, RemainingReason};
 use serde::{Deserialize, Serialize};
 
 use super::{SETUP, SuccessfulOperation, Trial, describe_writes};
@@ -302,6 +303,18 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     pub(super) fn into_report(self) -> TrialReport {
         let shown = |op: &str| self.count_shown_requests(op);
         let mut notes = describe_writes(&self.shared.session.finish_journal(), shown);
+        let is_unproven = |data: &&RemainingData| {
+            matches!(data.reason, RemainingReason::NotProvenNew | RemainingReason::MayBeRealRecord)
+        };
+        notes.extend(self.cleanup.remaining.iter().filter(is_unproven).map(|data| {
+            format!(
+                "The cleanup has kept the record of “{}”, which may have existed before. If that \
+                 request never returns an existing record, give it “always_creates: true”.",
+                data.op
+            )
+        }));
+        let failed = self.cleanup.errors.iter().map(|it| Some(format!("In the cleanup, {it}")));
+        let failed_cleanup = self.to_sentences(failed.collect());
         let records = SetupRecords::new(self.shared);
         notes.extend(self.shared.plan.describe_operations_without_ids());
         let remains = records.describe_remains_of_run();
@@ -320,7 +333,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let problems =
             self.describe_common_page().into_iter().chain(self.node_problems.unwrap_or_default());
         TrialReport {
-            problems: problems.chain(self.refusal).chain(stop).collect(),
+            problems: problems.chain(self.refusal).chain(failed_cleanup).chain(stop).collect(),
             notes,
             steps: self.results,
         }
