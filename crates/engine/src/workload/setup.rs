@@ -53,7 +53,7 @@ impl<'a, T: Transport, C: Clock> RunSetup<'a, T, C> {
                     " What the earlier setup requests created remains."
                 };
                 return Err(format!(
-                    "The setup request {} failed: {error}. If that response is fine, give the request a rule in “answers”.{earlier}",
+                    "The setup request {} failed: {error}. If that response is fine, accept its status with “expect”.{earlier}",
                     step.name
                 ));
             }
