@@ -108,7 +108,9 @@ fn compile_and_run_tests(
 /// The command that runs the end-to-end tests.
 pub(crate) fn e2e_test_command() -> Command {
     let mut command = workspace_cargo_command("test");
-    command.args(["--test", "e2e"]);
+    // `tidy` uses `syn`, as the macros do. Without it, Cargo gives the macros other hashes than in the
+    // build of the native tests, and compiles every crate a second time.
+    command.args(["--test", "e2e", "--test", "tidy"]);
     command
 }
 
