@@ -10,6 +10,7 @@ use std::path::Path;
 
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::RunView;
+use fwit_plan::plan::Target;
 use fwit_run_file::labels::UserLabels;
 use fwit_view_model::document::run::first_screen_document;
 use fwit_view_model::document::{BuiltTabs, Document, RunFilters};
@@ -73,6 +74,20 @@ fn findings_have_the_sentences_of_their_files() {
         }
         assert_eq!(found, fs::read_to_string(&output).unwrap(), "{}", input.display());
     }
+}
+
+#[test]
+fn a_rerun_with_another_routing_in_a_browser_names_both_changes_first() {
+    let input = include_str!("wording/gain-with-too-few-requests.in");
+    let mut runs = Vec::from_iter(input.split("run ").skip(1).map(parse_run));
+    for (run, reads) in runs.iter_mut().zip([Target::RoundRobin, Target::LeastBusy]) {
+        (run.file.source, run.file.name) = (None, "shop".into());
+        run.file.plan.read_from = Some(reads);
+    }
+    runs[0].file.environment.insert("client".into(), "native".into());
+    let headline = compare(&Vec::from_iter(&runs), BuiltTabs::All).headline;
+    assert!(headline.text.contains("least busy"), "{headline:?}");
+    assert_eq!(headline.further[0], "Changed: load generator native client → browser.");
 }
 
 #[test]

@@ -306,9 +306,13 @@ pub(super) fn find_dimensions(files: &GroupedFiles) -> Vec<Dimension> {
     find_dimensions_with(files, loads)
 }
 
-fn find_dimensions_with(files: &GroupedFiles, loads: Vec<Dimension>) -> Vec<Dimension> {
+fn find_dimensions_with(files: &GroupedFiles, mut loads: Vec<Dimension>) -> Vec<Dimension> {
     let runs = files.runs;
-    let stated = [tag_dimensions(runs), loads, plan_dimensions(runs), import_dimensions(runs)];
+    // A rerun in the page changes the load generator by the way, so the plan names such runs.
+    let are_sent_by_fwit = runs.iter().all(|run| !run.is_imported() && !run.is_simulated());
+    let generator = Vec::from_iter(loads.extract_if(.., |it| are_sent_by_fwit && it.name == TOOL));
+    let stated =
+        [tag_dimensions(runs), loads, plan_dimensions(runs), generator, import_dimensions(runs)];
 
     let mut found = Vec::new();
     for dimension in stated.into_iter().flatten() {

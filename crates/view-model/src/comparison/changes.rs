@@ -38,7 +38,7 @@ fn values_by_side<'v>(sides: &Sides<ChangedSide>, values: &'v [String]) -> Optio
 /// comparison `has_further` sides, the two are named.
 pub(crate) fn describe_changes(sides: &Sides<ChangedSide>, has_further: bool) -> Option<String> {
     let runs = Vec::from_iter(sides.iter().flat_map(|side| side.runs.iter().copied()));
-    let mut changes = Vec::from_iter(changed_load_generator(sides, &runs));
+    let mut changes = Vec::from_iter(changed_load_generator(sides));
     changes.extend(changed_tags(sides, &runs));
     let among_repeats =
         &changed_requests(&sides.baseline.runs) | &changed_requests(&sides.candidate.runs);
@@ -76,8 +76,9 @@ fn is_in_names(sides: &Sides<ChangedSide>, texts: Sides<&str>) -> bool {
 
 /// A rerun in the page may have another one than the file that was opened. Imported runs are named
 /// after their tools.
-fn changed_load_generator(sides: &Sides<ChangedSide>, runs: &[&RunView]) -> Option<String> {
-    let own = runs.iter().map(|run| run.file.source.is_none().then(|| load_generator_name(run)));
+pub(super) fn changed_load_generator(sides: &Sides<ChangedSide>) -> Option<String> {
+    let runs = sides.iter().flat_map(|side| &side.runs);
+    let own = runs.map(|run| run.file.source.is_none().then(|| load_generator_name(run)));
     let names: Vec<String> = own.collect::<Option<_>>()?;
     let values = values_by_side(sides, &names).filter(|values| !is_in_names(sides, *values))?;
     Some(format!("load generator {} → {}", values.baseline, values.candidate))

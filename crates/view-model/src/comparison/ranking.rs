@@ -25,7 +25,7 @@ use fwit_analysis::judgement::{
 use fwit_analysis::run::view::RunView;
 use fwit_quantities::sides::Sides;
 
-use super::changes::{ChangedSide, SideEffect, side_effects};
+use super::changes::{ChangedSide, SideEffect, changed_load_generator, side_effects};
 use super::finding::ComparisonFinding;
 use super::input::HeadlineInput;
 use crate::caveat::CaveatSet;
@@ -101,6 +101,7 @@ pub fn rank_comparison<'a>(
         Some(view) => problems::find_in_experiment(view),
         None => problems::find_in_runs(input, &ranked.focus.figures),
     };
+    let verdict_position = usize::from(problem.is_some());
     if let Some(problem) = problem {
         // The second line has room only for what would have been the headline.
         ranked.findings.truncate(1);
@@ -113,13 +114,17 @@ pub fn rank_comparison<'a>(
         ranked.findings.insert(0, problem);
     }
     if experiment.is_none() {
-        add_changes_of_setup(&mut ranked, input);
+        add_changes_of_setup(&mut ranked, input, verdict_position);
     }
     ranked
 }
 
 /// What was changed between the baseline and the group of the verdict.
-fn add_changes_of_setup<'a>(ranked: &mut RankedFindings<'a>, input: HeadlineInput<'a>) {
+fn add_changes_of_setup<'a>(
+    ranked: &mut RankedFindings<'a>,
+    input: HeadlineInput<'a>,
+    verdict_position: usize,
+) {
     let names = &input.table.grouping.names;
     if input.table.cells.len() > 1 || ranked.focus.is_of_step || ranked.focus.group == BASELINE {
         return;
@@ -132,7 +137,12 @@ fn add_changes_of_setup<'a>(ranked: &mut RankedFindings<'a>, input: HeadlineInpu
     let is_second = !ranked.findings.iter().any(ComparisonFinding::precedes_changes_of_setup)
         && names.len() <= 2
         && Subject::of(input.runs) != Subject::ClientGroups;
-    let position = if is_second { 1 } else { ranked.findings.len() };
+    // Another load generator limits every explanation of the verdict.
+    let position = match is_second {
+        true => 1,
+        false if changed_load_generator(&sides).is_some() => verdict_position + 1,
+        false => ranked.findings.len(),
+    };
     ranked.findings.insert(position, ComparisonFinding::ChangesOfSetup(sides));
 }
 
