@@ -159,7 +159,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         };
         if let Some(item) = request.item().filter(|_| operation.is_delete()) {
             created.record_delete_end(&item.borrow().id, outcome);
-            let is_checked = self.run.plan.switches.cleanup == Some(true);
+            let is_checked = self.run.plan.asks_for_cleanup();
             if operation.is_guessed_delete && is_checked && outcome == RequestOutcome::Ok {
                 let mut written = self.run.session.created.borrow_mut();
                 written.count_write(chosen.op, RemainingReason::GuessedDelete);

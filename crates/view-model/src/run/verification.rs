@@ -412,7 +412,7 @@ impl RemainingData {
         let protocol = &plan.cluster.protocol;
         let has_teardown =
             !protocol.teardown_requests().is_empty() || protocol.has_key_per_client();
-        if plan.switches.cleanup == Some(true) || has_teardown || plan.cluster.sim.is_some() {
+        if plan.asks_for_cleanup() || has_teardown || plan.cluster.sim.is_some() {
             return None;
         }
 
