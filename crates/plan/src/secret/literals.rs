@@ -13,12 +13,14 @@ use super::copies::{KnownSecrets, edit_free_texts};
 use super::gateway_tokens::{GATEWAY_TOKEN_PREFIX, without_gateway_tokens};
 use super::mask_style::{MaskStyle, copy_mask, fingerprint_mask, is_marked_mask, is_mask};
 use super::names::{
-    choice_options, field_literals, has_placeholder, header_literals, is_credential_name,
-    is_json_web_token, is_literal, is_password_parameter, is_random_literal, is_secret_header,
-    is_secret_segment, looks_like_api_key, mentions_password, segment_literals, split_range,
+    blank_placeholders, choice_options, field_literals, has_placeholder, header_literals,
+    is_credential_name, is_json_web_token, is_literal, is_password_parameter, is_random_literal,
+    is_secret_header, is_secret_segment, looks_like_api_key, mentions_password, segment_literals,
+    split_range,
 };
 use crate::protocol::{
-    encode_form_template, encode_query_value, percent_decode, placeholder_names,
+    BASIC_SCHEME, encode_form_template, encode_query_value, percent_decode, placeholder_names,
+    plain_basic_credentials,
 };
 
 /// Bounds the nesting that the path of a variant's change causes.
@@ -57,12 +59,26 @@ impl SecretVisitor<'_> {
 
     /// Edits a secret header. Its placeholders stay.
     fn visit_header(&mut self, name: &str, value: &mut String) {
-        if is_literal(value) {
+        if let Some([mut user, mut password]) = split_basic_credentials(name, value) {
+            self.visit_basic_credentials(&mut user, &mut password);
+            *value = format!("{BASIC_SCHEME}{user}:{password}");
+        } else if is_literal(value) {
             self.replace(name, value, 0..value.len(), MaskStyle::Header);
         } else if has_placeholder(value) {
             self.visit_placeholders(name, value);
             for range in header_literals(name, value).into_iter().rev() {
                 self.replace(name, value, range, MaskStyle::Field);
+            }
+        }
+    }
+
+    /// A literal part is a secret as a whole, whatever it contains. The user may be an API key.
+    fn visit_basic_credentials(&mut self, user: &mut String, password: &mut String) {
+        for (name, part) in [("user", user), ("password", password)] {
+            if has_placeholder(part) {
+                self.visit_field(name, part);
+            } else if !part.is_empty() {
+                self.replace(name, part, 0..part.len(), MaskStyle::Field);
             }
         }
     }
@@ -221,6 +237,13 @@ impl SecretVisitor<'_> {
             outer.get_mut(*name).map(Value::take).unwrap_or_default()
         });
     }
+}
+
+/// The user and the password of a header that is not encoded yet.
+fn split_basic_credentials(name: &str, value: &str) -> Option<[String; 2]> {
+    let pair = plain_basic_credentials(name, value)?;
+    let colon = blank_placeholders(pair).find(':')?;
+    Some([&pair[..colon], &pair[colon + 1..]].map(String::from))
 }
 
 /// Gives each secret its mask.
@@ -714,6 +737,18 @@ mod tests {
             !text.contains("hunter") && text.contains("groceries") && text.contains("red,green"),
             "{text}"
         );
+    }
+
+    #[test]
+    fn each_literal_part_of_basic_credentials_is_masked() {
+        for (value, masked) in [
+            ("Basic ${users.name}:a =b", "Basic ${users.name}:left-out"),
+            ("Basic ${users.name}:true", "Basic ${users.name}:left-out"),
+            ("Basic sk_live:${users.pin}", "Basic left-out:${users.pin}"),
+            ("Basic ${users.name}:${users.password}", "Basic ${users.name}:${users.password}"),
+        ] {
+            assert_eq!(redact_header("Authorization", value), masked);
+        }
     }
 
     const KEY: &str = "Zk3vQ9xL2mN8pR4tW7yB";

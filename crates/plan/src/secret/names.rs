@@ -6,8 +6,6 @@ use crate::id_forms::{is_literal_id, is_random_id, is_random_in_mixed_case};
 use crate::protocol::percent_decode;
 use crate::url_parts::{UrlParts, has_scheme};
 
-use crate::protocol::{BASIC_SCHEME, plain_basic_credentials};
-
 /// Words that, before `key` or `token`, indicate data rather than a secret.
 const NON_SECRET_QUALIFIERS: [&str; 30] = [
     "cache",
@@ -322,17 +320,6 @@ pub(super) fn field_literals(value: &str) -> Vec<Range<usize>> {
 /// `name=value`.
 pub(super) fn header_literals(name: &str, value: &str) -> Vec<Range<usize>> {
     let blanked = blank_placeholders(value);
-    // A literal password is a secret as a whole, however short it is and whatever it contains.
-    if let Some((user, password)) =
-        plain_basic_credentials(name, &blanked).and_then(|pair| pair.split_once(':'))
-        && is_literal(password)
-        && !password.contains(PLACEHOLDER_FILL)
-    {
-        let mut ranges =
-            ranges_in_word(&blanked, BASIC_SCHEME.len()..BASIC_SCHEME.len() + user.len());
-        ranges.push(value.len() - password.len()..value.len());
-        return ranges;
-    }
     let scheme = auth_scheme(name, &blanked).filter(|scheme| scheme.len() < value.len());
     let after_scheme = scheme.map_or(0, str::len)..value.len();
     let words = split_range(&blanked, after_scheme, &[' ', ';', ',', '&']);
@@ -370,8 +357,6 @@ mod tests {
             ("Cookie", "n=${int(1, 9)};sid=é${$}1", &["é${$}1"]),
             ("Authorization", r#"OAuth token="S1", nonce="${uuid}""#, &["S1"]),
             ("Authorization", "Splunk ${users.token}", &[]),
-            ("Authorization", "Basic ${users.name}:a =b", &["a =b"]),
-            ("Authorization", "Basic ${users.name}:${users.password}", &[]),
             ("Authorization", "Bearer user-${int(1,9)}", &[]),
             ("X-Api-Key", "SECRET1:${now_s}", &["SECRET1"]),
             ("X-Api-Key", "SECRET ${now_s}", &["SECRET"]),
