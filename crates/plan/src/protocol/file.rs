@@ -74,16 +74,6 @@ pub struct ProtocolFile {
     /// each pass of a flow has its own jar, except in a browser.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cookies: Option<bool>,
-    // Earlier versions had these three switches. Only the migration reads them.
-    #[serde(default, skip_serializing)]
-    #[cfg_attr(test, schemars(skip))]
-    pub cookies_per_pass: bool,
-    #[serde(default, skip_serializing)]
-    #[cfg_attr(test, schemars(skip))]
-    pub typed_captures: bool,
-    #[serde(default, skip_serializing)]
-    #[cfg_attr(test, schemars(skip))]
-    pub decode_html: bool,
     /// Requests that each client sends once before the load.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub client_setup: Vec<StepSpec>,
@@ -499,9 +489,6 @@ impl ProtocolFile {
             setup: Vec::new(),
             teardown: Vec::new(),
             cookies: None,
-            cookies_per_pass: false,
-            typed_captures: false,
-            decode_html: false,
             client_setup: Vec::new(),
             client_teardown: Vec::new(),
             spare_parameter: None,

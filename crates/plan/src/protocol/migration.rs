@@ -3,11 +3,14 @@
 //! Versions 1 and 2 sent some bodies and headers differently. The migration writes that out, so that
 //! the requests stay the same. Versions 3 to 6 only added fields.
 
+mod removed_switches;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
+use self::removed_switches::read_without_removed_switches;
 use super::encoding::PlaceholderEncoding;
 use super::features::{
     has_expectations, has_flows, has_short_unique_value, tests_header_or_size,
@@ -29,8 +32,8 @@ const MAX_VERSION_1_OPERATIONS: usize = 64;
 
 impl<'de> Deserialize<'de> for ProtocolFile {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ProtocolFile, D::Error> {
-        // This calls the derived function of the same name.
-        let mut file = migrate(ProtocolFile::deserialize(deserializer)?);
+        let (file, has_removed_switch) = read_without_removed_switches(deserializer)?;
+        let mut file = migrate(file, has_removed_switch);
         // A declared effect overrides the kind.
         for spec in &mut file.operations {
             if let Some(effect) = spec.effect {
@@ -48,16 +51,16 @@ impl Serialize for ProtocolFile {
 }
 
 /// An unknown version stays, so that compiling reports it.
-fn migrate(mut file: ProtocolFile) -> ProtocolFile {
+fn migrate(mut file: ProtocolFile, has_removed_switch: bool) -> ProtocolFile {
     // A protocol that used a later feature was treated as one of that version.
-    if matches!(file.version, 1 | 2) && !has_feature_after_version_3(&file) {
+    if matches!(file.version, 1 | 2) && !has_removed_switch && !has_feature_after_version_3(&file) {
         let is_version_1 = file.version == 1 && !needs_version_2(&file);
         write_out_requests(&mut file, is_version_1);
     }
     if (1..PROTOCOL_FORMAT_VERSION).contains(&file.version) {
         file.version = PROTOCOL_FORMAT_VERSION;
     }
-    ProtocolFile { cookies_per_pass: false, typed_captures: false, decode_html: false, ..file }
+    file
 }
 
 fn write_out_requests(file: &mut ProtocolFile, is_version_1: bool) {
@@ -214,10 +217,7 @@ fn needs_version_5(file: &ProtocolFile) -> bool {
 fn needs_version_6(file: &ProtocolFile) -> bool {
     let mut think_times =
         file.flows.values().flatten().filter_map(|step| step.options()?.think.as_ref()?.as_str());
-    file.cookies_per_pass
-        || file.typed_captures
-        || file.decode_html
-        || has_expectations(file)
+    has_expectations(file)
         || has_short_unique_value(file)
         || uses_node_placeholder(file)
         || think_times.any(|text| text.contains(".."))
