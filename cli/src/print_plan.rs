@@ -1,8 +1,7 @@
 //! `fwit plan`: prints a plan, without its secrets.
 
 use anyhow::Result;
-use fwit_plan::plan::serialization;
-use fwit_plan::plan::written_yaml::plan_to_yaml;
+use fwit_plan::plan::{PlanDocument, serialization};
 use fwit_plan::secret::Redactor;
 
 use crate::flags::PlanFlags;
@@ -18,7 +17,7 @@ pub fn print_plan(flags: &PlanFlags) -> Result<()> {
     if flags.yaml {
         let redacted = serialization::parse_plan(&text)
             .map_err(|problems| validation_error("the plan", &problems))?;
-        text = plan_to_yaml(&redacted).map_err(anyhow::Error::msg)?;
+        text = PlanDocument::from_file(&serialization::to_plan_file(&redacted)).to_yaml();
     }
     terminal::print_stdout(&text)?;
     warn_of_literal_secrets(&plan, &Vec::from_iter(inputs.secret_templates.names()));

@@ -1,10 +1,11 @@
 //! `fwit protocol`: creates a protocol, or a complete plan, from curl commands, a HAR file or an
 //! OpenAPI document.
 
+use std::collections::BTreeMap;
+
 use anyhow::{Context as _, Result, anyhow};
-use fwit_page_forms::target::{ProtocolChoice, Target};
-use fwit_plan::plan::written_yaml::{plan_to_short_yaml, plan_to_yaml};
-use fwit_plan::plan::{Plan, PlanDraft, preset_plan, serialization};
+use fwit_page_forms::target::Target;
+use fwit_plan::plan::{NodeEntry, Plan, default_nodes, serialization};
 use fwit_plan::protocol::file::ProtocolFile;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, compile_protocol};
 use fwit_request_import::{
@@ -47,7 +48,7 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
         let plan = plan_for_import(&mut imported)?;
         progress::warn_of_literal_secrets(&plan, &[]);
         if flags.yaml {
-            to_shortest_yaml(&plan)?
+            plan.to_document().to_yaml()
         } else {
             serialization::plan_to_json(&plan) + "\n"
         }
@@ -66,10 +67,6 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
     }
     terminal::print_stderr_line(sheet.into_text().trim_end());
     Ok(())
-}
-
-fn to_shortest_yaml(plan: &Plan) -> Result<String> {
-    plan_to_short_yaml(plan).map_or_else(|| plan_to_yaml(plan).map_err(anyhow::Error::msg), Ok)
 }
 
 /// One line for each operation.
@@ -103,30 +100,32 @@ fn advise_flags(file: &ProtocolFile) -> Option<&'static str> {
     }
 }
 
-/// The default plan with the imported protocol. Adds a note if it has to choose the nodes.
+/// The plan that the page makes of the same import. Adds a note if it has to choose the nodes.
 fn plan_for_import(imported: &mut ImportedProtocol) -> Result<Plan> {
-    let mut draft = PlanDraft::from_plan(&preset_plan("quick").context("quick")?);
-    let local_nodes = std::mem::take(&mut draft.nodes);
-    let mut target = Target { draft, choice: ProtocolChoice::default() };
-    target.use_import(imported);
+    let mut target = Target::for_new_test();
+    target.use_import(imported).map_err(anyhow::Error::msg)?;
     let mut draft = target.draft;
 
     // The notes say which requests need --native.
     draft.native = Some(Default::default());
     // A plan needs nodes. The user can replace these with --nodes.
-    if draft.nodes.is_empty() {
-        let urls = Vec::from_iter(local_nodes.iter().map(|node| node.url.as_str())).join(", ");
-        imported.notes.push(format!("The file names no server, so the plan has the nodes of fwit's local cluster: {urls}. Replace them with --nodes."));
-        draft.nodes = local_nodes;
+    if draft.nodes().is_empty() {
+        let urls = Vec::from_iter(default_nodes().iter().map(|node| node.url.to_string()));
+        imported.notes.push(format!("The file names no server, so the plan has the nodes of fwit's local cluster: {}. Replace them with --nodes.", urls.join(", ")));
+        draft.edit_nodes(|nodes| nodes.extend(urls.iter().map(|url| NodeEntry::new("", url))));
     }
     // If all weights are 0, the plan is written for the user to correct.
-    if draft.mix.iter().all(|(_, weight)| weight == "0") {
-        draft.mix.iter_mut().for_each(|(_, weight)| *weight = "1".into());
+    let weights = draft.file().weights();
+    let is_off = weights.iter().all(|(_, weight)| *weight == 0);
+    if is_off {
+        draft.set("mix", BTreeMap::from_iter(weights.iter().map(|(name, _)| (name, 1))));
     }
 
     let mut plan = draft.to_plan().map_err(|problems| validation_error("the plan", &problems))?;
     // Without a name, each run is named after the load that the plan has at that time.
     plan.name.clear();
-    plan.mix = imported.file.default_mix().into_iter().collect();
+    if is_off {
+        plan.mix = weights;
+    }
     Ok(plan)
 }

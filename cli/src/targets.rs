@@ -17,8 +17,8 @@ use fwit_plan::plan::settings::{Setting, change_plan, complete_plan};
 use fwit_plan::plan::source::{WrittenKind, detect_written_kind, explain_missing_plan};
 use fwit_plan::plan::threshold::Threshold;
 use fwit_plan::plan::{
-    ArrivalDistribution, ClusterConfig, LoadModel, PLAN_PRESETS, Plan, SIM_PRESETS,
-    preset_mix_for_protocol, preset_plan, preset_sim_cluster, validate_plan,
+    ClusterConfig, PLAN_PRESETS, Plan, PlanSource, SIM_PRESETS, preset_mix_for_protocol,
+    preset_plan, preset_sim_cluster, validate_plan,
 };
 use fwit_plan::protocol::file::{AuthSpec, ProtocolFile, RequestSpec, ResponseRuleSpec};
 use fwit_plan::protocol::{
@@ -76,17 +76,8 @@ impl Target {
                     plan_from_file_or_preset(name, flags.protocol.as_deref()).or_else(|error| {
                         anyhow::Ok((complete_with_flags(error, flags)?, BTreeSet::new()))
                     })?;
-                let was_closed = matches!(plan.load.model, LoadModel::Closed { .. });
                 let mut target = Target::from_plan(name, plan, flags, sim, key_env)?;
                 target.mask_missing_headers(secret_headers, key_env.is_some())?;
-                // As for a URL, `--rate` has equal gaps.
-                if let LoadModel::Open { arrivals, .. } = &mut target.plan.load.model
-                    && was_closed
-                    && is_short_plan_file(args)
-                    && !flags.set.iter().any(|setting| setting.is_for("load.arrivals"))
-                {
-                    *arrivals = ArrivalDistribution::Constant;
-                }
                 Ok(target)
             }
             _ => {
@@ -114,8 +105,8 @@ impl Target {
         names.retain(|name| !supplied.iter().any(|other| other.eq_ignore_ascii_case(name)));
         if !names.is_empty() {
             protocol.headers.extend(names.into_iter().map(|name| (name, HEADER_MASK.into())));
-            self.plan =
-                validate_plan(&file).map_err(|problems| validation_error("the plan", &problems))?;
+            let masked = self.plan.with_file(&file);
+            self.plan = masked.map_err(|problems| validation_error("the plan", &problems))?;
         }
         Ok(())
     }
@@ -212,13 +203,7 @@ fn plan_for_urls(
     let urls: Vec<TypedUrl> = args.iter().map(|arg| parse_url(arg)).collect::<Result<_>>()?;
     supply_basic_auth(&urls, supplied)?;
 
-    let node = |url: String| NodeEntry {
-        name: String::new(),
-        url,
-        extra_addresses: Vec::new(),
-        raft: None,
-        admin: None,
-    };
+    let node = |url: String| NodeEntry::new("", url);
     let mut file =
         PlanFile { load: LoadSection::for_urls(flags.rate.is_some()), ..PlanFile::default() };
     if let Some(name) = &flags.protocol {
@@ -370,7 +355,8 @@ fn load_with_secret_headers(path: &Path) -> Result<(Plan, BTreeSet<String>)> {
             let plan = validate_plan(&run.view.file.plan).map_err(|_| {
                 anyhow!("{name} is a run whose plan this version of fwit can't run")
             })?;
-            Ok((plan, run.view.file.traffic.secret_headers.clone()))
+            let source = PlanSource::new(run.view.file.plan_source.clone());
+            Ok((Plan { source, ..plan }, run.view.file.traffic.secret_headers.clone()))
         }
         OpenedItem::Run(_) => bail!("{name} is another tool's run: there is no plan in it"),
         OpenedItem::Experiment(_) => {
@@ -623,11 +609,11 @@ fn add_headers(
         return Ok(plan.clone());
     }
     ensure!(plan.cluster.sim.is_none(), "--header: a simulated cluster gets no headers");
-    let settings = [
-        Setting::new("protocol", CUSTOM_PROTOCOL),
-        Setting::new("cluster.custom", &json::to_compact_string(&protocol)),
-    ];
-    change_plan(plan, &settings).map_err(|problem| anyhow!("--header: {problem}"))
+    let mut file = to_plan_file(plan);
+    (file.cluster.protocol, file.cluster.custom) = (CUSTOM_PROTOCOL.into(), Some(protocol));
+    plan.with_file(&file).map_err(|problems| {
+        anyhow!("--header: {}", Vec::from_iter(problems.iter().map(ToString::to_string)).join("; "))
+    })
 }
 
 /// Returns the name and the value. Errors don't quote the value, which may be a credential.

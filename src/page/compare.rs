@@ -632,7 +632,7 @@ fn reads_from_followers_button(runs: OpenedComparisonRuns) -> Option<AnyView> {
 fn other_loads_button(runs: OpenedComparisonRuns) -> Option<AnyView> {
     let (plan, load) = LoadDraft::for_other_loads(&run_views(&runs))?;
     let actions = expect_context::<PageActions>();
-    let open = move || actions.edit_follow_up(&runs, &plan, load.clone());
+    let open = move || actions.run_follow_up(&runs, &plan, load.clone());
     Some(render_button("button", "Try at other loads", open).into_any())
 }
 

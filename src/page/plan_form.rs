@@ -33,7 +33,7 @@ use fwit_view_model::run::{browser, messages};
 use fwit_worker_protocol::{ExportK6Script, TextPurpose};
 use leptos::prelude::*;
 
-use self::fields::{TextAreaField, TextField, render_section_fields};
+use self::fields::{PlanTextArea, PlanTextField, render_section_fields};
 use self::inputs::KeyStatus;
 use self::nodes::{NetworkAccessNotes, NodeSettings};
 use self::requests::{OperationChooser, OperationMixFields, OrderChooser, ProtocolMenu};
@@ -85,7 +85,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
     let is_demo = Memo::new(move |_| {
         let slow = form.slow_demo_node.get();
         let draft = form.draft.read();
-        has_leader(&draft) && draft.nodes.iter().any(|node| Some(&node.url) == slow.as_ref())
+        has_leader(&draft) && draft.nodes().iter().any(|node| Some(&node.url) == slow.as_ref())
     });
     let lead = move || {
         match baseline.get() {
@@ -109,12 +109,14 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
         <div class="start" class:has-list=has_list>
             <h1 class:visually-hidden=has_list>"What do you want to test?"</h1>
             <p class="lead" hidden=move || has_list.get() && baseline.read().is_none()>{lead}</p>
-            <form class="plan" novalidate autocomplete="off" on:submit=submit>
+            <form class="plan" novalidate autocomplete="off" on:submit=submit on:change=move |_| form.leave_field()>
                 <div class="plan-main">
                     <Show when=move || !edits_yaml.get() fallback=move || view! { <YamlEditor form /> }>
                         <TargetFields form asks_for_key />
                         <fields::LoadFields form />
+                        <fields::ChangedSettings form />
                     </Show>
+                    <nodes::ConnectionShortage form />
                 </div>
                 <div class="plan-foot">
                     <StartBar sentence=starter.sentence />
@@ -143,7 +145,7 @@ fn plan_or_show_problems(form: PlanFormState) -> Option<Plan> {
         }
         _ if let Some(field_id) = form.target.refused_row_field() => field_id,
         Ok(plan) => return Some(plan),
-        Err(_) if draft.nodes.is_empty() && !draft.is_simulated() => control_id(BOX_FIELD),
+        Err(_) if draft.nodes().is_empty() && !draft.is_simulated() => control_id(BOX_FIELD),
         Err(_) => control_id(&form.validation.problems.read_untracked().first()?.field),
     };
     form.validation.submit_attempted.set(true);
@@ -153,7 +155,7 @@ fn plan_or_show_problems(form: PlanFormState) -> Option<Plan> {
 
 /// Tracks the protocol.
 fn has_own_requests(form: PlanFormState) -> bool {
-    form.draft.read().protocol == CUSTOM_PROTOCOL
+    form.draft.read().protocol() == CUSTOM_PROTOCOL
 }
 
 /// The form's draft, as the one plan that a key is entered for.
@@ -173,8 +175,7 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
     });
     let has_list = Memo::new(move |_| form.has_list());
     let name_field = move || {
-        let value = Signal::derive(move || form.draft.read().name.clone());
-        view! { <TextField form field="name" label="Name" value set=move |name: String| form.draft.write().set_field_text("name", name) /> }
+        view! { <PlanTextField form path="name" label="Name" /> }
     };
     let pending_baseline = expect_context::<PageActions>().pending_baseline;
     let begin_new_test = move || {
@@ -196,7 +197,7 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
     });
     let shows_requests = Memo::new(move |_| {
         let has_text = !target.text.read().trim().is_empty() || target.choice.read().is_active();
-        has_text && form.draft.read().protocol == CUSTOM_PROTOCOL
+        has_text && form.draft.read().protocol() == CUSTOM_PROTOCOL
     });
     let node = |NodeLabel { name, status, tone }| view! { <li data-tone=tone.css_name()><b>{name}</b>" "{status}</li> };
     let nodes = move || {
@@ -276,7 +277,7 @@ fn TextBox(form: PlanFormState) -> impl IntoView {
     let problems = Memo::new(move |_| match target.status.get() {
         _ if target.is_typing.get() => Vec::new(),
         BoxStatus::Failed(error) if target.purpose.get() != TextPurpose::AddRequests => vec![error],
-        _ if form.draft.read().nodes.is_empty() => Vec::new(),
+        _ if form.draft.read().nodes().is_empty() => Vec::new(),
         _ => form.validation.visible_problem_messages(BOX_FIELD),
     });
     let leave = move || {
@@ -399,7 +400,7 @@ fn LoadModelFields(form: PlanFormState) -> impl IntoView {
                     type="radio"
                     name="model"
                     prop:checked=move || form.draft.with(|d| d.load_model() == value)
-                    on:change=move |_| form.edit_draft(|d| d.set_field_text("load.model", value))
+                    on:change=move |_| form.edit("the load model", |draft, _| draft.set_field_text("load.model", value))
                 />
                 <span>
                     {label}
@@ -418,12 +419,10 @@ fn LoadModelFields(form: PlanFormState) -> impl IntoView {
                     whether or not earlier ones have completed.")}
             </div>
             {render_section_fields(form, SECTION_LOAD_MODEL)}
-            <TextAreaField
+            <PlanTextArea
                 form
-                field="load.stages"
+                path="load.stages"
                 label="Stages"
-                value=Signal::derive(move || form.draft.with(|d| d.stages.clone()))
-                set=move |text: String| form.edit_draft(|d| d.stages = text)
                 hint="Empty for a load that does not change. “0→50 in 30s, 50 for 2m, 20 for 1m”: \
                       a ramp, then levels; clients, or requests per second with a fixed rate. They \
                       take the place of the clients or the rate, and of the duration; the warm-up is their \
@@ -438,22 +437,18 @@ fn ThresholdAndFaultFields(form: PlanFormState) -> impl IntoView {
     view! {
         <fieldset>
             <legend>"Thresholds and faults"</legend>
-            <TextAreaField
+            <PlanTextArea
                 form
-                field="thresholds"
+                path="thresholds"
                 label="Thresholds, one per line"
-                value=Signal::derive(move || form.draft.with(|d| d.thresholds.clone()))
-                set=move |text: String| form.edit_draft(|d| d.thresholds = text)
                 hint="Such as “get.cluster.p95 < 50ms”, “errors < 0.1%”, “rate > 200/s”, “health \
                       = healthy”. With “abort:” in front the run ends as soon as it is \
                       certain to fail."
             />
-            <TextAreaField
+            <PlanTextArea
                 form
-                field="chaos"
+                path="chaos"
                 label="Faults and notes during the run, one per line"
-                value=Signal::derive(move || form.draft.with(|d| d.chaos.clone()))
-                set=move |text: String| form.edit_draft(|d| d.chaos = text)
                 hint="Such as “at 5s: pause leader for 5s” or “at 9s: say Unplug n2”. The \
                       protocol decides which faults are available."
             />

@@ -23,7 +23,7 @@ fn render_dialog(actions: PageActions, rerun: Arc<Rerun>) -> AnyView {
     let PageActions { plan_form: form, engine, .. } = actions;
     let native = form.draft.read().native.clone();
     let mut drafts = Vec::from_iter(rerun.load.plans().into_iter().map(PlanDraft::from_plan));
-    drafts.dedup_by(|a, b| (&a.nodes, &a.custom) == (&b.nodes, &b.custom));
+    drafts.dedup_by(|a, b| a.file().cluster == b.file().cluster);
     drafts.iter_mut().for_each(|draft| draft.native.clone_from(&native));
     let first = drafts.first().cloned().unwrap_or_default();
     let title = format!("Run “{}” again", test_name(&common_name(&rerun.load.plans())));
@@ -51,7 +51,7 @@ fn render_dialog(actions: PageActions, rerun: Arc<Rerun>) -> AnyView {
     let close = move || element.get_untracked().iter().for_each(|dialog| dialog.close());
     let start = move |event: leptos::ev::SubmitEvent| {
         event.prevent_default();
-        let load = rerun.load.clone().with_data(&draft.read_untracked().data);
+        let load = rerun.load.clone().with_data(&draft.read_untracked().file().data);
         let rerun = Arc::new(Rerun { load, ..Rerun::clone(&rerun) });
         // Questions before the start appear outside of the dialog.
         leptos::task::spawn_local(check_nodes_then(

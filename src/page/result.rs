@@ -334,7 +334,7 @@ fn AdjustAndRerunButtons(plan: Plan, test_id: String) -> impl IntoView {
     let with_fewer_clients = move |_| {
         fill_form();
         form.draft.update(|draft| {
-            draft.set_field_text("load.entities", CONNECTIONS_PER_ORIGIN.to_string());
+            draft.set_field_text("load.clients", CONNECTIONS_PER_ORIGIN.to_string());
         });
         start();
     };
@@ -465,7 +465,7 @@ fn RunActionButtons(run: Arc<OpenedRun>, source: DocumentSource) -> impl IntoVie
     let filters = expect_context::<ResultFilters>();
     let busy = move || actions.engine.status.with(EngineStatus::is_busy);
     // A run of another tool can't be repeated.
-    let plan = validate_plan(&run.view.file.plan).ok().filter(|_| run.view.file.source.is_none());
+    let plan = run.view.file.to_plan();
 
     let toggle_button = plan.as_ref().and_then(|plan| routing_button(actions, &run, plan));
     let has_toggle = toggle_button.is_some();

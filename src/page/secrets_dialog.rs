@@ -1,8 +1,8 @@
-//! The dialog for the secrets that the plan of a result or a link lacks.
+//! The dialog for the secrets that the plan of a result, a link or a reloaded form lacks.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use fwit_page_forms::supplied_secrets::SuppliedSecrets;
 use fwit_plan::secret::MissingSecret;
 use leptos::prelude::*;
 
@@ -13,31 +13,40 @@ use crate::browser::dialog;
 #[component]
 pub fn SecretsDialog() -> impl IntoView {
     let actions = expect_context::<PageActions>();
-    move || actions.secrets_request.get().map(|request| untrack(|| render_dialog(actions, request)))
+    let supplied = StoredValue::new(SuppliedSecrets::default());
+    let dialog = move |request| untrack(|| render_dialog(actions, request, supplied));
+    move || actions.secrets_request.get().map(dialog)
 }
 
-fn render_dialog(actions: PageActions, request: Arc<SecretsRequest>) -> AnyView {
-    let secrets = RwSignal::new(BTreeMap::<MissingSecret, String>::new());
-    let render_field = |(index, missing): (usize, &MissingSecret)| {
-        let (id, label, missing) =
-            (format!("f-secret-{index}"), missing.to_string(), missing.clone());
+/// `supplied` fills in what the user has entered before.
+fn render_dialog(
+    actions: PageActions,
+    request: Arc<SecretsRequest>,
+    supplied: StoredValue<SuppliedSecrets>,
+) -> AnyView {
+    let secrets = RwSignal::new(supplied.read_value().values_for(&request.needed));
+    let render_field = |(index, (missing, label)): (usize, (MissingSecret, String))| {
+        let id = format!("f-secret-{index}");
+        let earlier = secrets.read_untracked().get(&missing).cloned().unwrap_or_default();
         view! {
             <div class="field field-key">
                 <label for=id.clone()>{label}</label>
-                <input type="password" id=id autocomplete="off" required
+                <input type="password" id=id autocomplete="off" required prop:value=earlier
                     on:input:target=move |event| { secrets.write().insert(missing.clone(), event.target().value()); } />
             </div>
         }
     };
-    let fields = Vec::from_iter(request.missing.iter().enumerate().map(render_field));
-    let origins = Vec::from_iter(request.origins.iter().cloned()).join(", ");
+    let fields =
+        Vec::from_iter(request.needed.missing.iter().cloned().enumerate().map(render_field));
+    let origins = Vec::from_iter(request.needed.origins.iter().cloned()).join(", ");
     let sentence = format!(
-        "Results and links contain no secrets. What you enter here is sent to {origins}, and is not saved."
+        "fwit saves no secrets. What you enter here is sent to {origins}, and kept only until a reload."
     );
     let element = NodeRef::<leptos::html::Dialog>::new();
     let close = move || element.get_untracked().iter().for_each(|dialog| dialog.close());
     let start = move |event: leptos::ev::SubmitEvent| {
         event.prevent_default();
+        supplied.set_value(SuppliedSecrets::new(request.needed.clone(), secrets.get_untracked()));
         close();
         actions.notices.ok_or_show_error((request.start)(&secrets.read_untracked()));
     };

@@ -1,5 +1,6 @@
 //! The button that sets `always_creates` in the form, so that a withheld request is sent.
 
+use fwit_page_forms::list_edits::set_always_creates;
 use fwit_page_forms::request_list::RequestList;
 use fwit_plan::plan::validate_plan;
 use fwit_run_file::format::RunFile;
@@ -7,11 +8,11 @@ use fwit_view_model::page::route::{PlanPrefill, Route};
 use leptos::prelude::*;
 
 use super::actions::PageActions;
-use super::state::{PlanFormState, navigate_to, own_runs};
+use super::state::{navigate_to, own_runs};
 
 /// `None` unless the form has this operation, without `always_creates`.
 pub fn render_always_creates_offer(name: String, on_set: fn()) -> Option<AnyView> {
-    let form = expect_context::<PlanFormState>();
+    let PageActions { plan_form: form, notices, .. } = expect_context();
     let list = form.draft.with_untracked(RequestList::from_draft)?;
     if !list.has_unproven_create(&name) {
         return None;
@@ -21,7 +22,9 @@ pub fn render_always_creates_offer(name: String, on_set: fn()) -> Option<AnyView
          a record that existed before."
     );
     let allow = move |_| {
-        form.edit_requests("“always_creates”", |list| list.set_always_creates(&name));
+        let result =
+            form.edit_requests("“always_creates”", |draft| set_always_creates(draft, &name));
+        notices.ok_or_show_error(result);
         on_set();
     };
     let offer = view! {

@@ -11,7 +11,7 @@ use fwit_analysis::experiment::{OverallVerdict, analyze_experiments_together};
 use fwit_analysis::full_store::describe_full_store;
 use fwit_analysis::sweep::combinations;
 use fwit_plan::plan::Plan;
-use fwit_plan::plan::settings::{Setting, apply_settings, describe_settings, short_name_of_path};
+use fwit_plan::plan::settings::{Setting, apply_settings, describe_settings};
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::Micros;
 use fwit_view_model::answer::Answer;
@@ -223,7 +223,7 @@ fn plan_rows(varied: &[Setting], base: Option<&Plan>) -> Result<Vec<SweepRow>, S
 /// Whether `fwit ab` sets this itself. Without a plan, a setting is a benchmark's variable.
 fn is_reserved(setting: &Setting, plan: Option<&Plan>) -> bool {
     match plan {
-        Some(_) => RESERVED_FIELDS.contains(&short_name_of_path(&setting.name)),
+        Some(_) => RESERVED_FIELDS.iter().any(|name| setting.is_for(name)),
         None => RESERVED_VARIABLES.contains(&variable_name(setting).as_str()),
     }
 }

@@ -227,7 +227,8 @@ fn collect_json_field_paths(path: &str, json: &Value, names: &mut BTreeSet<Strin
     let is_in = |fields: &[&str]| fields.iter().any(|field| path.ends_with(field));
     match json {
         // Runs and plans inside other outputs have the fields of `run` and `plan`. A body is data.
-        Value::Object(_) if is_in(&["periods[].run", ".plan", ".base", ".body"]) => {}
+        Value::Object(_)
+            if is_in(&["periods[].run", ".plan", ".plan_source", ".base", ".body"]) => {}
         Value::Object(fields) => {
             for (name, value) in fields {
                 let path = format!("{path}.{}", if is_in(&MAPS) { "*" } else { name });

@@ -14,7 +14,7 @@ use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
 use fwit_analysis::run::settings::RunSettings;
 use fwit_analysis::run::view::Percentile;
 use fwit_export::{ExportFormat, pack_file_for_report, render_html_report};
-use fwit_plan::plan::{decode_plan_link, encode_plan_link, validate_plan};
+use fwit_plan::plan::{decode_plan_link, encode_plan_link};
 use fwit_test_support::rest_api::RestApi;
 use fwit_view_model::document::BuiltTabs;
 use fwit_view_model::document::experiment::experiment_document;
@@ -45,6 +45,8 @@ const BODY: &str = r#"{"password":"Literal7body"}"#;
 enum Source {
     Urls,
     Plan,
+    /// A result saves its text too.
+    ShortPlan,
     /// A plan in which each client has its own key, login and cookies.
     Identities,
 }
@@ -130,10 +132,18 @@ fn plan(url: &str, source: Source) -> Value {
             json!([{ "request": create, "capture": { "client_key": { "pointer": "/key" } } }]);
         protocol["client_teardown"] = json!([{ "request": delete }]);
     }
-    json!({
-        "cluster": { "protocol": "custom", "custom": protocol, "nodes": [url] },
-        "load": { "clients": 2, "warmup_s": 0, "duration_s": 60, "think_ms": 5, "think_jitter_ms": 0 },
-    })
+    let load = json!({ "clients": 2, "warmup_s": 0, "duration_s": 60, "think_ms": 5, "think_jitter_ms": 0 });
+    if source == Source::ShortPlan {
+        let step = json!({ "post": request["path"], "headers": request["headers"], "json": request["body"] });
+        let basic = json!({ "user": "me", "password": "Literal7basic" });
+        return json!({
+            "url": url, "headers": protocol["headers"], "auth": protocol["auth"], "login": protocol["login"],
+            "setup": [{ "post": "/setup", "capture": { "handle": "/handle" } }],
+            "flows": { "post": { "basic": basic, "steps": [step] } },
+            "load": load,
+        });
+    }
+    json!({ "cluster": { "protocol": "custom", "custom": protocol, "nodes": [url] }, "load": load })
 }
 
 /// Writes the input files. Returns the arguments, and the number of secrets that the server gets.
@@ -156,9 +166,13 @@ fn prepare(folder: &Path, source: Source, kind: Kind, url: &str) -> (Vec<String>
         ),
     };
     let mut args = Vec::from_iter([command].into_iter().chain(flags.split_terminator(' ')));
-    args.extend(HEADER_FLAGS);
+    // This flag would replace the short plan's `basic`.
+    let is_given =
+        |flag: &&[&str]| source != Source::ShortPlan || !flag[1].starts_with("Authorization");
+    let header_flags = Vec::from_iter(HEADER_FLAGS.chunks(2).filter(is_given));
+    args.extend(header_flags.concat());
     let urls = ["a", "b"].map(|path| format!("{url}/{path}{QUERY}"));
-    let mut count = HEADER_FLAGS.len() / 2 + usize::from(kind == Kind::Sweep) * 2;
+    let mut count = header_flags.len() + usize::from(kind == Kind::Sweep) * 2;
     if source == Source::Urls {
         args.extend([&urls[0], &urls[1], "--body", BODY, "--set", "think=5ms", "-c", "2"]);
         count += 3;
@@ -234,7 +248,7 @@ fn outputs_of(folder: &Path, path: &Path) -> Vec<(String, String)> {
     let run = fwit_run_file::read_run_file(text.as_bytes()).unwrap();
     let link = encode_run_link(&run, &LinkOptions::default()).unwrap();
     outputs.push(("link".into(), json!(decode_run_link(&link).unwrap()).to_string()));
-    let plan = decode_plan_link(&encode_plan_link(&validate_plan(&run.plan).unwrap())).unwrap();
+    let plan = decode_plan_link(&encode_plan_link(&run.to_plan().unwrap())).unwrap();
     outputs.push(("plan link".into(), fwit_plan::plan::serialization::plan_to_json(&plan)));
     outputs
 }
@@ -287,6 +301,12 @@ fn assert_no_secret_escapes(source: Source, kind: Kind) {
     }
     let has_sample = outputs.iter().any(|(_, text)| text.contains("public-pool"));
     assert!(has_sample || kind != Kind::Run, "{case}");
+    if source == Source::ShortPlan {
+        for path in saved_files(folder) {
+            let run = fwit_run_file::read_run_file(&fs::read(path).unwrap()).unwrap();
+            assert!(run.plan_source.is_some_and(|source| source.is_short()), "{case}");
+        }
+    }
     for (name, text) in outputs {
         assert_eq!(secrets_in(&text), [""; 0], "{case}: {name}");
     }
@@ -296,9 +316,12 @@ fn assert_no_secret_escapes(source: Source, kind: Kind) {
 fn no_secret_reaches_an_output_of_any_result() {
     use Kind::*;
     std::thread::scope(|scope| {
-        for source in [Source::Urls, Source::Plan, Source::Identities] {
+        for source in [Source::Urls, Source::Plan, Source::ShortPlan, Source::Identities] {
             for kind in [PrintedPlan, Trial, Run, Checkpoint, Sweep, Capacity, Experiment] {
-                scope.spawn(move || assert_no_secret_escapes(source, kind));
+                // An experiment's file has the long form.
+                if (source, kind) != (Source::ShortPlan, Experiment) {
+                    scope.spawn(move || assert_no_secret_escapes(source, kind));
+                }
             }
         }
     });

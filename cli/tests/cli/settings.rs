@@ -205,3 +205,32 @@ fn a_simulated_experiment_lists_its_nodes() {
     let saved = run_to_json(&folder, "experiment experiment.json --sim -o -");
     assert_eq!(saved["base"]["cluster"]["nodes"][0]["name"], "n1");
 }
+
+#[test]
+fn a_run_saves_its_plan_as_it_was_written_with_the_flags() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    api.respond_instead(|_, _| Some((200, json!({}))));
+    let url = api.serve();
+    let flows =
+        "flows:\n  look: {weight: 9, steps: [{get: /a}]} # mostly\n  buy: {steps: [{get: /b}]}";
+    fs::write(folder.path().join("plan.yaml"), format!("url: {url}\n{flows}")).unwrap();
+    run(
+        &folder,
+        "run plan.yaml --native -c 2 --set passes=4 --set flows.look.weight=3 -o new.json",
+    );
+    let mut file: Value =
+        serde_json::from_slice(&fs::read(folder.path().join("new.json")).unwrap()).unwrap();
+    let source = file.as_object_mut().unwrap().remove("plan_source").unwrap();
+    let look = json!({ "weight": 3, "steps": [{ "get": "/a" }] });
+    assert_eq!(source["flows"], json!({ "look": look, "buy": { "steps": [{ "get": "/b" }] } }));
+    assert_eq!((&source["load"]["clients"], &file["plan"]["mix"]["look"]), (&json!(2), &json!(3)));
+
+    // Both the source and an older run, which has none, give the same plan.
+    fs::write(folder.path().join("source.json"), source.to_string()).unwrap();
+    fs::write(folder.path().join("old.json"), file.to_string()).unwrap();
+    let [of_source, of_old] = ["source.json", "old.json"].map(|name| {
+        let plan: Value = serde_json::from_str(&run(&folder, &format!("plan {name}"))).unwrap();
+        ["cluster", "load", "mix"].map(|section| plan[section].clone())
+    });
+    assert_eq!(of_source, of_old);
+}

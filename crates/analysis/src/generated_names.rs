@@ -21,7 +21,7 @@ pub(crate) fn states_routing(name: &str) -> bool {
 /// Whether a plan's name states the value of its setting with this path. Only the clients and the
 /// routing are recognized.
 pub(crate) fn states_setting(plan: &Plan, path: &str) -> bool {
-    let phrase = match short_name_of_path(path) {
+    let phrase = match &*short_name_of_path(path) {
         "clients" => format_count_with_noun(plan.load.clients.into(), "client"),
         "sticky" | READ_FROM_FIELD | WRITE_TO_FIELD => plan.routing_label(),
         _ => return false,

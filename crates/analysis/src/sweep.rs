@@ -2,7 +2,6 @@
 
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::{Setting, apply_settings, describe_settings};
-use fwit_plan::plan::spellings::saved_path;
 use fwit_quantities::units::Micros;
 use fwit_run_file::membership::SweepMembership;
 use fwit_stats::random::RandomStream;
@@ -99,7 +98,7 @@ pub fn combinations(varied: &[Setting]) -> Result<Vec<Vec<Setting>>, String> {
         if all.len() * values.len() > MAX_SWEEP_RUNS {
             return Err(too_many_runs());
         }
-        if varied[..index].iter().any(|other| saved_path(&other.name) == saved_path(&list.name)) {
+        if varied[..index].iter().any(|other| other.is_for(&list.name)) {
             return Err(format!("{} is varied twice: put its values in one list", list.name));
         }
         let is_invalid = |(index, value): (usize, &Setting)| {

@@ -32,7 +32,7 @@ pub(crate) fn append_requests(
     }
     list.file.cookies = list.file.cookies.max(added.file.cookies);
     for spec in &added.file.operations {
-        list.weights.insert(spec.name.clone(), added.weight_of(&spec.name).into());
+        list.weights.insert(spec.name.clone(), added.weight_of(&spec.name));
         list.file.operations.push(spec.clone());
         let index = list.file.operations.len() - 1;
         update_key_selection(&mut list.file, index);
@@ -127,7 +127,8 @@ fn make_names_unique(own: &RequestList, added: &mut RequestList) -> Result<(), S
     let (own_values, added_values) = (list_value_names(&own.file), list_value_names(&added.file));
     let taken = &own_values | &added_values;
     for name in own_values.intersection(&added_values) {
-        rename_value(&mut added.file, name, &numbered_name(name, &taken))?;
+        rename_value(&mut added.file, name, &numbered_name(name, &taken))
+            .ok_or("These requests can't be read.")?;
     }
 
     let pools_of = |list: &RequestList| {

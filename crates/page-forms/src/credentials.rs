@@ -3,9 +3,12 @@
 use std::collections::BTreeSet;
 
 use fwit_plan::data::{SuppliedCookies, SuppliedFile};
+use fwit_plan::json::to_compact_string;
 use fwit_plan::plan::{BaseUrl, PlanDraft};
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, LoginCredentials, placeholder_names};
+use fwit_plan::url_parts::without_scheme;
 use fwit_request_import::USERS_FILE;
+use fwit_view_model::number_format::join_some_with_and;
 
 use crate::hosts::node_addresses;
 
@@ -86,9 +89,9 @@ pub const SINGLE_USER_FILE: &str = "one user.csv";
 
 /// Whether a [`SingleUser`] has all columns that the requests take from this data file.
 pub fn accepts_single_user(draft: &PlanDraft, file: &str) -> bool {
+    let requests = to_compact_string(&draft.protocol_file());
     let columns = BTreeSet::from_iter(
-        placeholder_names(&draft.custom)
-            .filter_map(|name| name.strip_prefix(file)?.strip_prefix('.')),
+        placeholder_names(&requests).filter_map(|name| name.strip_prefix(file)?.strip_prefix('.')),
     );
     file == USERS_FILE && columns == BTreeSet::from(["name", "password"])
 }
@@ -100,20 +103,33 @@ pub fn cookies_for(draft: &PlanDraft, value: String) -> SuppliedCookies {
 
 /// Whether the user's own requests have a place for a key. Plain URLs can send one, but need none.
 pub fn expects_key(draft: &PlanDraft) -> bool {
-    let Some(protocol) = draft.resolve_protocol().filter(|_| draft.protocol == CUSTOM_PROTOCOL)
+    let Some(protocol) = draft.resolve_protocol().filter(|_| draft.protocol() == CUSTOM_PROTOCOL)
     else {
         return false;
     };
     match protocol.login() {
         Some(login) => login.credentials() != LoginCredentials::None,
+        None if draft.document().is_short() => draft.document().get("auth").is_some(),
         None => protocol.source_file().auth.is_some() && protocol.sends_status_requests(),
     }
 }
 
+/// Whose credentials the user is asked for: `shop.example`.
+pub fn describe_receivers(drafts: &[PlanDraft]) -> String {
+    const MAX_NAMED_HOSTS: usize = 3;
+    let origins = BTreeSet::from_iter(drafts.iter().flat_map(receiving_origins));
+    let hosts = Vec::from_iter(origins.iter().map(|origin| without_scheme(origin)));
+    if hosts.is_empty() {
+        "these hosts".into()
+    } else {
+        join_some_with_and(&hosts, MAX_NAMED_HOSTS)
+    }
+}
+
 fn receiving_origins(draft: &PlanDraft) -> impl Iterator<Item = String> {
-    let trusted = draft.trusted_origins.split_whitespace().flat_map(BaseUrl::parse);
-    let admins = draft.nodes.iter().filter_map(|node| BaseUrl::parse(node.admin.as_ref()?).ok());
-    node_addresses(draft).into_iter().chain(trusted).chain(admins).map(|url| url.origin())
+    let trusted = draft.file().cluster.trusted_origins.iter().flat_map(|url| BaseUrl::parse(url));
+    let admins = draft.nodes().iter().filter_map(|node| BaseUrl::parse(node.admin.as_ref()?).ok());
+    node_addresses(draft.file()).into_iter().chain(trusted).chain(admins).map(|url| url.origin())
 }
 
 #[cfg(test)]
@@ -126,17 +142,17 @@ mod tests {
     fn a_key_goes_only_to_the_origins_that_it_was_entered_for() {
         let draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
         let credentials = Credentials::new("key".into(), std::slice::from_ref(&draft));
-        let gets_key = |change: fn(&mut PlanDraft)| {
+        let gets_key = |path: &str, text: &str| {
             let mut other = draft.clone();
-            change(&mut other);
+            other.set_field_text(path, text);
             credentials.key_for(&[other]).is_some()
         };
-        assert!(gets_key(|draft| draft.nodes.truncate(1)));
-        assert!(gets_key(|draft| draft.nodes[0].extra_addresses = "l1.localhost:7101".into()));
-        assert!(!gets_key(|draft| draft.nodes[0].url = "127.0.0.1:7104".into()));
-        assert!(!gets_key(|draft| draft.nodes[0].url = "https://127.0.0.1:7101".into()));
-        assert!(!gets_key(|draft| draft.nodes[0].extra_addresses = "other.test:7101".into()));
-        assert!(!gets_key(|draft| draft.trusted_origins = "http://other.test".into()));
+        assert!(gets_key("cluster.nodes", "127.0.0.1:7101"));
+        assert!(gets_key("cluster.nodes.0.extra_addresses", "l1.localhost:7101"));
+        assert!(!gets_key("cluster.nodes", "127.0.0.1:7104"));
+        assert!(!gets_key("cluster.nodes", "https://127.0.0.1:7101"));
+        assert!(!gets_key("cluster.nodes.0.extra_addresses", "other.test:7101"));
+        assert!(!gets_key("cluster.trusted_origins", "http://other.test"));
     }
 
     #[test]

@@ -1,73 +1,87 @@
-//! The form's plan as YAML, and back.
+//! Reads the text of a plan into the form, and masks that text for the browser's storage.
 
-use fwit_plan::json::to_pretty_string;
-use fwit_plan::plan::PlanDraft;
-use fwit_plan::plan::serialization::{parse_plan, plan_to_json};
-use fwit_plan::plan::source::{WrittenKind, detect_written_kind, to_plain_json};
-use fwit_plan::plan::written_yaml::{invalid_draft_to_yaml, plan_to_short_yaml, plan_to_yaml};
-use fwit_plan::protocol::file::{AuthSpec, ProtocolFile};
-use fwit_plan::secret::SECRET_MASK;
+use fwit_plan::json::to_compact_string;
+use fwit_plan::plan::serialization::parse_plan;
+use fwit_plan::plan::source::to_plain_json;
+use fwit_plan::plan::{PlanDocument, PlanDraft};
+use fwit_plan::secret::{Redactor, SECRET_MASK, redact_plan_secrets};
 
-use crate::request_list::parse_draft_protocol;
-
-/// In the short form, if that loses nothing.
-pub fn draft_to_yaml(draft: &PlanDraft) -> String {
-    let Ok(plan) = draft.to_plan() else { return invalid_draft_to_yaml(draft) };
-    // The short form's writer has compared the requests.
-    let without_requests = |mut draft: PlanDraft| {
-        draft.custom.clear();
-        draft.mix.sort();
-        draft.native = None;
-        draft
-    };
-    let complete = PlanDraft::from_plan(&plan);
-    let is_complete = |yaml: &String| {
-        read_edited_yaml(&complete, yaml).map(without_requests)
-            == Ok(without_requests(complete.clone()))
-    };
-    let short = plan_to_short_yaml(&plan).filter(is_complete);
-    short.or_else(|| plan_to_yaml(&plan).ok()).unwrap_or_else(|| plan_to_json(&plan))
-}
+/// Of an unfinished text, so many lines before the error may be the cause.
+const MAX_LINES_BEFORE_ERROR: usize = 3;
 
 /// The text is YAML or JSON. The error has a line for each problem.
 pub(crate) fn read_plan_text(text: &str) -> Result<PlanDraft, String> {
-    // After a reload, the editor has masks in the place of secrets.
-    if let Some(index) = text.lines().position(|line| line.contains(SECRET_MASK)) {
+    let json = String::from_utf8_lossy(&to_plain_json(text.as_bytes())?).into_owned();
+    // After a reload, a line that could not be read has this in the place of its secret.
+    if let Some(index) = json.lines().position(|line| line.contains(SECRET_MASK)) {
         let line = index + 1;
         return Err(format!(
             "line {line}: replace {SECRET_MASK} by the secret, which was not kept."
         ));
     }
-    let json = to_plain_json(text.as_bytes())?;
-    let plan = parse_plan(&String::from_utf8_lossy(&json))
+    let plan = parse_plan(&json)
         .map_err(|problems| Vec::from_iter(problems.iter().map(ToString::to_string)).join("\n"))?;
     Ok(PlanDraft::from_plan(&plan))
 }
 
-/// What the short form has no field for is taken from `before`.
-pub(crate) fn read_edited_yaml(before: &PlanDraft, text: &str) -> Result<PlanDraft, String> {
-    let mut draft = read_plan_text(text)?;
-    draft.native.clone_from(&before.native);
-    if detect_written_kind(text.as_bytes()) != Some(WrittenKind::ShortPlan) {
-        return Ok(draft);
+/// The secrets of a text are those of the document that it has. What is no part of that document, a
+/// comment or an unfinished line, is masked like a command.
+pub(crate) fn without_secrets(text: &str) -> String {
+    let whole = parse_document(text);
+    if let Ok(document) = &whole {
+        let masked = document.without_secrets(&[]);
+        if masked != *document {
+            return masked.to_yaml();
+        }
     }
-    if draft.nodes.iter().map(|node| &node.url).eq(before.nodes.iter().map(|node| &node.url)) {
-        draft.nodes.clone_from(&before.nodes);
+
+    let readable = whole.map_or_else(|error| parse_without_bad_line(text, &error), Some);
+    let mut json = readable.map(|document| document.json().clone()).unwrap_or_default();
+    let secrets = redact_plan_secrets(&mut json);
+    let data = to_compact_string(&json);
+    let redact = |text: String, secret: Option<&str>| {
+        Redactor::redact_commands(&text, secret, &|value| data.contains(value))
+    };
+    secrets.iter().fold(redact(text.into(), None), |text, secret| redact(text, Some(&secret.value)))
+}
+
+fn parse_document(text: &str) -> Result<PlanDocument, String> {
+    fwit_plan::json::parse_json(&to_plain_json(text.as_bytes())?).map_err(|error| error.to_string())
+}
+
+/// The `error` begins with `line N:`.
+fn parse_without_bad_line(text: &str, error: &str) -> Option<PlanDocument> {
+    let number: usize = error.strip_prefix("line ")?.split(':').next()?.parse().ok()?;
+    (number.saturating_sub(MAX_LINES_BEFORE_ERROR + 1)..number).rev().find_map(|left_out| {
+        let lines = text.lines().enumerate().filter(|(index, _)| *index != left_out);
+        parse_document(&Vec::from_iter(lines.map(|(_, line)| line)).join("\n")).ok()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PLAN: &str = "url: http://a
+steps:
+  - post: /in
+    form:
+      token_type: refresh
+    capture:
+      csrf_token: /data/csrf
+";
+
+    #[test]
+    fn only_secrets_are_masked_in_finished_and_unfinished_text() {
+        for end in ["", "  - gett: /b\n", "  - {get: /b\n"] {
+            let text = format!("# mine\n{PLAN}{end}");
+            assert_eq!(without_secrets(&text), text);
+            let masked = without_secrets(&text.replace("form:", "form:\n      password: p4ss"));
+            assert!(!masked.contains("p4ss"), "{masked}");
+            assert!(masked.contains("refresh") && masked.contains("/data/csrf"), "{masked}");
+        }
+        let unfinished =
+            without_secrets(&format!("{PLAN}  - {{post: /b, json: {{password: p4ss\n"));
+        assert!(!unfinished.contains("p4ss"), "{unfinished}");
     }
-    if let (Some(mut file), Some(earlier)) =
-        (parse_draft_protocol(&draft), parse_draft_protocol(before))
-    {
-        let had_no_key = earlier.auth.is_none() && file.login.is_none();
-        file.auth.take_if(|auth| {
-            had_no_key
-                && *auth == AuthSpec::bearer()
-                && !text.lines().any(|line| line.starts_with("auth:"))
-        });
-        draft.custom = to_pretty_string(&ProtocolFile {
-            title: earlier.title,
-            no_status_requests: earlier.no_status_requests,
-            ..file
-        });
-    }
-    Ok(draft)
 }

@@ -11,17 +11,20 @@ use std::collections::BTreeMap;
 
 use fwit_engine::cluster::addresses::{
     CONNECTIONS_PER_ORIGIN, ExtraAddressError, ExtraAddressSearchResult, address_probe_plan,
-    address_search_results, addresses_needed_per_node, candidate_addresses,
+    address_search_results, addresses_needed_per_node, candidate_addresses, max_clients_per_node,
 };
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
-use fwit_plan::plan::{BaseUrl, NodeConfig, NodeDraft, Plan, PlanDraft};
+use fwit_plan::plan::{BaseUrl, NodeConfig, NodeEntry, Plan, PlanDraft};
 use fwit_view_model::number_format::join_some_with_and;
+
+use crate::hosts::host_and_port;
+use crate::node_list::NodeProbeResults;
 
 /// What is known about a node's extra addresses, in addition to the form.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AddressSearchOutcome {
     /// The page found these extra addresses, and wrote them into the form.
-    Found(String),
+    Found(Vec<String>),
     /// The page searched, and found none.
     NotFound(ExtraAddressError),
     /// The user has decided: by writing the extra addresses, or by opening a plan.
@@ -79,22 +82,24 @@ pub fn apply_search_results(
     checks: &[NodeConnectionCheck],
 ) {
     let Some(plan) = real_cluster_plan(draft) else { return };
+    let mut entries = draft.nodes().to_vec();
     for ExtraAddressSearchResult { url, extra_addresses } in address_search_results(&plan, checks) {
-        let mut nodes = plan.cluster.nodes.iter().zip(&mut draft.nodes);
-        let Some((_, node_draft)) = nodes.find(|(node, _)| {
+        let mut nodes = plan.cluster.nodes.iter().zip(&mut entries);
+        let Some((_, entry)) = nodes.find(|(node, _)| {
             node.url == url && may_get_extra_addresses(&plan, node, states, trigger)
         }) else {
             continue;
         };
         let state = match extra_addresses {
             Ok(extra_addresses) => {
-                node_draft.extra_addresses = urls_to_lines(&extra_addresses);
-                AddressSearchOutcome::Found(node_draft.extra_addresses.clone())
+                entry.extra_addresses = to_texts(&extra_addresses);
+                AddressSearchOutcome::Found(entry.extra_addresses.clone())
             }
             Err(reason) => AddressSearchOutcome::NotFound(reason),
         };
         states.insert(url, state);
     }
+    draft.edit_nodes(|nodes| *nodes = entries);
 }
 
 /// Adjusts the number of extra addresses found by the page to what the plan needs. Returns whether
@@ -106,25 +111,27 @@ pub fn adjust_found_address_count(
     let Some(plan) = real_cluster_plan(draft) else { return false };
     let count = addresses_needed_per_node(&plan);
     let mut changed = false;
-    for (node, node_draft) in plan.cluster.nodes.iter().zip(&mut draft.nodes) {
+    let mut entries = draft.nodes().to_vec();
+    for (node, entry) in plan.cluster.nodes.iter().zip(&mut entries) {
         if states.get(&node.url)
-            != Some(&AddressSearchOutcome::Found(node_draft.extra_addresses.clone()))
+            != Some(&AddressSearchOutcome::Found(entry.extra_addresses.clone()))
             || node.extra_addresses.len() == count
         {
             continue;
         }
         changed = true;
         if count > 1 {
-            node_draft.extra_addresses = urls_to_lines(&candidate_addresses(&plan, node, count));
+            entry.extra_addresses = to_texts(&candidate_addresses(&plan, node, count));
             states.insert(
                 node.url.clone(),
-                AddressSearchOutcome::Found(node_draft.extra_addresses.clone()),
+                AddressSearchOutcome::Found(entry.extra_addresses.clone()),
             );
         } else {
-            node_draft.extra_addresses.clear();
+            entry.extra_addresses.clear();
             states.remove(&node.url);
         }
     }
+    draft.edit_nodes(|nodes| *nodes = entries);
     changed
 }
 
@@ -144,14 +151,46 @@ pub(crate) fn extend_generated_addresses(plan: &mut Plan) {
 /// Leaves one address for every node. For a node on this machine, that address is written into the
 /// form, so that the page does not search for others, now or when the plan is used again.
 pub fn remove_extra_addresses(draft: &mut PlanDraft, states: &mut AddressSearchOutcomes) {
-    for node in &mut draft.nodes {
-        let url = BaseUrl::parse(&node.url).ok();
-        if let Some(url) = &url {
-            states.remove(url);
+    draft.edit_nodes(|nodes| {
+        for node in nodes {
+            let url = BaseUrl::parse(&node.url).ok();
+            if let Some(url) = &url {
+                states.remove(url);
+            }
+            node.extra_addresses = to_texts(url.filter(BaseUrl::is_loopback).as_slice());
         }
-        node.extra_addresses =
-            url.filter(BaseUrl::is_loopback).map(|u| u.to_string()).unwrap_or_default();
-    }
+    });
+}
+
+/// Says that a browser has fewer connections than clients. `None` if it has enough, or will get
+/// them: before a start, the page searches for extra addresses of the nodes on this machine.
+pub fn describe_connection_shortage(
+    plan: &Plan,
+    states: &AddressSearchOutcomes,
+    probes: &NodeProbeResults,
+) -> Option<String> {
+    let is_short = |node: &&NodeConfig| {
+        let is_provided = match states.get(&node.url) {
+            Some(AddressSearchOutcome::Found(found)) => *found == to_texts(&node.extra_addresses),
+            Some(AddressSearchOutcome::NotFound(reason)) => {
+                *reason == ExtraAddressError::Multiplexed
+            }
+            Some(AddressSearchOutcome::ChosenByUser) => false,
+            None => node.url.is_loopback() && node.extra_addresses.is_empty(),
+        };
+        node.request_target_urls().count() < addresses_needed_per_node(plan)
+            && !is_provided
+            && !probes.is_multiplexed(plan.cluster.protocol.name(), &node.url)
+    };
+    let is_limited = plan.cluster.sim.is_none() && !plan.load.model.is_open();
+    let node = plan.cluster.nodes.iter().filter(|_| is_limited).find(is_short)?;
+    Some(format!(
+        "Over HTTP/1.1, this browser has {} connections to {} for up to {} clients. The others will \
+         wait for one.",
+        node.request_target_urls().count() as u32 * CONNECTIONS_PER_ORIGIN,
+        host_and_port(&node.url),
+        max_clients_per_node(plan),
+    ))
 }
 
 /// Records that the user has chosen the extra addresses of these nodes.
@@ -164,9 +203,8 @@ fn real_cluster_plan(draft: &PlanDraft) -> Option<Plan> {
     if draft.is_simulated() || draft.native.is_some() { None } else { draft.to_plan().ok() }
 }
 
-/// Addresses in the form's notation, one per line.
-fn urls_to_lines(urls: &[BaseUrl]) -> String {
-    urls.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+fn to_texts(urls: &[BaseUrl]) -> Vec<String> {
+    urls.iter().map(ToString::to_string).collect()
 }
 
 /// Further nodes are only counted.
@@ -201,7 +239,7 @@ fn current_finding<'a>(
 ) -> Option<SearchFinding<'a>> {
     let count = node.extra_addresses.len();
     match states.get(&node.url)? {
-        AddressSearchOutcome::Found(text) if *text == urls_to_lines(&node.extra_addresses) => {
+        AddressSearchOutcome::Found(text) if *text == to_texts(&node.extra_addresses) => {
             Some(SearchFinding::Found(count))
         }
         AddressSearchOutcome::NotFound(reason) if count < 2 => {
@@ -255,16 +293,16 @@ pub enum LoopbackAliasKind {
 }
 
 /// Whether extra addresses on this machine can be made for a node: it must have no others yet.
-pub fn can_add_loopback_addresses(node: &NodeDraft) -> bool {
+pub fn can_add_loopback_addresses(node: &NodeEntry) -> bool {
     BaseUrl::parse(&node.url).is_ok_and(|url| {
-        let mut extra_addresses = node.extra_addresses.split_whitespace().map(BaseUrl::parse);
+        let mut extra_addresses = node.extra_addresses.iter().map(|text| BaseUrl::parse(text));
         url.is_loopback() && extra_addresses.all(|extra_address| extra_address.as_ref() == Ok(&url))
     })
 }
 
 /// Gives a node on this machine `count` extra addresses, including its own, if it has no others.
 /// Does not check whether they reach the node.
-pub fn add_loopback_addresses(node: &mut NodeDraft, kind: LoopbackAliasKind, count: usize) {
+pub fn add_loopback_addresses(node: &mut NodeEntry, kind: LoopbackAliasKind, count: usize) {
     if let (true, Ok(url)) = (can_add_loopback_addresses(node), BaseUrl::parse(&node.url)) {
         let host = |i: usize| match kind {
             LoopbackAliasKind::Names => format!("l{i}.localhost"),
@@ -272,7 +310,7 @@ pub fn add_loopback_addresses(node: &mut NodeDraft, kind: LoopbackAliasKind, cou
         };
         let more = (1..count).map(|i| url.with_host(&host(i)));
         node.extra_addresses =
-            urls_to_lines(&std::iter::once(url.clone()).chain(more).collect::<Vec<_>>());
+            to_texts(&std::iter::once(url.clone()).chain(more).collect::<Vec<_>>());
     }
 }
 

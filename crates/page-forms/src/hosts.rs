@@ -1,20 +1,21 @@
 //! The hosts that a plan's load goes to.
 
-use fwit_plan::plan::{BaseUrl, Plan, PlanDraft};
+use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
+use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_plan::url_parts::without_scheme;
 use fwit_view_model::number_format::join_with_and;
 
 /// The nodes, and those of their extra addresses that are more than another name for a port of this
 /// machine.
-pub(crate) fn node_addresses(draft: &PlanDraft) -> Vec<BaseUrl> {
+pub(crate) fn node_addresses(file: &PlanFile) -> Vec<BaseUrl> {
     let mut addresses = Vec::new();
-    for node in draft.nodes.iter().filter(|_| !draft.is_simulated()) {
+    for node in file.cluster.nodes.iter().filter(|_| !file.is_simulated()) {
         let Ok(url) = BaseUrl::parse(&node.url) else { continue };
         let is_alias = |other: &BaseUrl| {
             url.is_loopback() && other.is_loopback() && other.port() == url.port()
         };
-        let extra = node.extra_addresses.split_whitespace().flat_map(BaseUrl::parse);
+        let extra = node.extra_addresses.iter().flat_map(|url| BaseUrl::parse(url));
         addresses.push(url.clone());
         addresses.extend(extra.filter(|other| !is_alias(other)));
     }
@@ -26,7 +27,7 @@ pub(crate) fn node_addresses(draft: &PlanDraft) -> Vec<BaseUrl> {
 pub(crate) fn describe_hosts(plan: &Plan) -> String {
     let nodes = Vec::from_iter(plan.cluster.nodes.iter().map(|node| node.url.clone()));
     let mut hosts = Vec::<(String, Vec<BaseUrl>)>::new();
-    for url in node_addresses(&PlanDraft::from_plan(plan)) {
+    for url in node_addresses(&to_plan_file(plan)) {
         match hosts.iter_mut().find(|(host, _)| host == url.host()) {
             // Extra ports lead to the same node.
             Some((_, urls)) => urls.extend(nodes.contains(&url).then_some(url)),

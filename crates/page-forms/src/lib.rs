@@ -5,11 +5,14 @@
 
 mod appended_requests;
 pub mod applicable_fields;
+pub mod changed_settings;
 pub mod credentials;
-pub mod draft_yaml;
+mod draft_yaml;
 pub mod extra_addresses;
 pub mod form_test;
 mod hosts;
+pub mod list_edits;
+pub mod literal_replacement;
 pub mod load;
 mod named_values;
 pub mod node_list;
@@ -21,5 +24,7 @@ pub mod request_text;
 pub mod routings;
 pub mod row_id;
 pub mod sentence;
+pub mod supplied_secrets;
 pub mod target;
 pub mod undo;
+mod written_steps;

@@ -25,7 +25,7 @@ use crate::extra_addresses::extend_generated_addresses;
 use crate::routings::ComparedRoutings;
 use crate::sentence::{describe_size, describe_traffic};
 
-pub const DURATION_FIELD: &str = "load.duration_s";
+pub const DURATION_FIELD: &str = "load.duration";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LoadKind {
@@ -143,7 +143,7 @@ impl LoadDraft {
     }
 
     pub fn level_text(&self, draft: &PlanDraft) -> String {
-        let level = draft.field_text(level_field(draft)).unwrap_or_default();
+        let level = draft.field_text(level_field(draft));
         let has_list = self.kind == LoadKind::Sweep && highest_level(draft, &self.levels) == level;
         if has_list { self.levels.clone() } else { level }
     }
@@ -222,7 +222,12 @@ impl LoadDraft {
     /// Whether a field is on the first screen, and not under More settings.
     pub fn shows_first(&self, draft: &PlanDraft, field: &PlanField) -> bool {
         let is_size = [level_field(draft), DURATION_FIELD].contains(&&*field.path);
-        is_size && self.kind != LoadKind::Capacity
+        is_size && self.shows_size()
+    }
+
+    /// Whether the first screen has the level and the duration, or the stages in their place.
+    pub fn shows_size(&self) -> bool {
+        self.kind != LoadKind::Capacity
     }
 }
 
@@ -230,12 +235,7 @@ impl PlannedLoad {
     /// Several runs are repeated as a sweep. `None` if one is of another tool, or has an invalid plan.
     pub fn repeating(runs: &[&RunFile]) -> Option<PlannedLoad> {
         // The user may have renamed the run, and with it the test.
-        let plan_of = |run: &RunFile| {
-            Some(Plan {
-                name: run.name.clone(),
-                ..validate_plan(&run.plan).ok().filter(|_| run.source.is_none())?
-            })
-        };
+        let plan_of = |run: &RunFile| Some(Plan { name: run.name.clone(), ..run.to_plan()? });
         let [run] = runs else {
             let planned = with_missing_repeats(runs).into_iter().enumerate().map(|(index, run)| {
                 let combination = run.sweep.as_ref().map_or(index, |sweep| sweep.combination);
@@ -368,11 +368,11 @@ pub fn plan_capacity_search(
 
 /// The path of the field that sets the size of the load.
 pub fn level_field(draft: &PlanDraft) -> &'static str {
-    if draft.is_open_model() { "load.rate_per_s" } else { "load.entities" }
+    if draft.is_open_model() { "load.rate" } else { "load.clients" }
 }
 
 fn level_text(draft: &PlanDraft) -> String {
-    draft.field_text(level_field(draft)).unwrap_or_default()
+    draft.field_text(level_field(draft))
 }
 
 /// The rate `2,5` and the number `1,000` are single values.
@@ -414,7 +414,7 @@ mod tests {
             let mut draft = target_with("a:1").draft;
             draft.set_field_text("load.model", model);
             load.enter_level(&mut draft, text);
-            assert_eq!(draft.field_text(level_field(&draft)).unwrap(), highest);
+            assert_eq!(draft.field_text(level_field(&draft)), highest);
             assert_eq!((load.kind, load.level_text(&draft)), (kind, text.into()));
         }
     }

@@ -1,11 +1,12 @@
 //! The names of the values that requests capture or set.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use fwit_plan::json::{parse_object, to_compact_string};
 use fwit_plan::protocol::edit::{strip_query, unique_operation_name};
 use fwit_plan::protocol::file::{CaptureSpec, ProtocolFile, RequestSpec};
 use fwit_plan::protocol::{is_identifier, is_reserved_name};
+use serde_json::Value;
 
 pub(crate) fn list_value_names(file: &ProtocolFile) -> BTreeSet<String> {
     let captures = file
@@ -37,36 +38,57 @@ pub(crate) fn name_for_capture(
     names.take(2).find(|name| !is_reserved_name(name)).unwrap_or_default()
 }
 
-/// Renames a value wherever it is captured, set or used.
-pub(crate) fn rename_value(file: &mut ProtocolFile, from: &str, to: &str) -> Result<(), String> {
-    if !is_identifier(to) {
+/// # Errors
+/// The name is invalid or in use.
+pub(crate) fn check_value_name(file: &ProtocolFile, name: &str) -> Result<(), String> {
+    if !is_identifier(name) {
         return Err(format!(
-            "“{to}” is not a valid name: use a-z, 0-9 and _, with a letter first."
+            "“{name}” is not a valid name: use a-z, 0-9 and _, with a letter first."
         ));
     }
-    if is_reserved_name(to) || list_value_names(file).contains(to) {
-        return Err(format!("The name “{to}” is in use: choose another."));
-    }
-    let json = ['}', '|'].iter().fold(to_compact_string(file), |json, end| {
-        json.replace(&format!("${{{from}{end}"), &format!("${{{to}{end}"))
-    });
-    *file = parse_object(json.as_bytes()).map_err(|error| error.to_string())?;
-    for spec in &mut file.operations {
-        rename_key(&mut spec.capture, from, to);
-        rename_key(&mut spec.find_by, from, to);
-        spec.find_by.values_mut().filter(|name| *name == from).for_each(|name| *name = to.into());
-    }
-    for step in file.setup.iter_mut().chain(&mut file.client_setup) {
-        rename_key(&mut step.capture, from, to);
-    }
-    for step in file.flows.values_mut().flatten() {
-        step.edit_options(|options| rename_key(&mut options.set, from, to));
+    if is_reserved_name(name) || list_value_names(file).contains(name) {
+        return Err(format!("The name “{name}” is in use: choose another."));
     }
     Ok(())
 }
 
-fn rename_key<T>(map: &mut BTreeMap<String, T>, from: &str, to: &str) {
-    if let Some(value) = map.remove(from) {
-        map.insert(to.into(), value);
+/// Renames a value wherever a protocol or a plan in the short form captures, sets or uses it.
+pub(crate) fn rename_value<T: serde::Serialize + serde::de::DeserializeOwned>(
+    requests: &mut T,
+    from: &str,
+    to: &str,
+) -> Option<()> {
+    let text = ['}', '|'].iter().fold(to_compact_string(requests), |json, end| {
+        json.replace(&format!("${{{from}{end}"), &format!("${{{to}{end}"))
+    });
+    let mut json = parse_object(text.as_bytes()).ok()?;
+    rename_definitions(&mut json, from, to);
+    *requests = fwit_plan::json::from_value(&json).ok()?;
+    Some(())
+}
+
+fn rename_definitions(json: &mut Value, from: &str, to: &str) {
+    let rename = |name: &str| if name == from { to.to_owned() } else { name.into() };
+    for item in json.as_array_mut().into_iter().flatten() {
+        rename_definitions(item, from, to);
+    }
+    for (field, value) in json.as_object_mut().into_iter().flatten() {
+        match (field.as_str(), value) {
+            // What is sent or expected may have fields of any name.
+            ("request" | "json" | "body" | "form" | "multipart" | "headers" | "expect", _) => {}
+            // A flow may have such a name too.
+            (field @ ("capture" | "set" | "find_by"), Value::Object(values))
+                if !values.get("steps").is_some_and(Value::is_array) =>
+            {
+                let entries = std::mem::take(values).into_iter().map(|(name, value)| match value {
+                    Value::String(set) if field == "find_by" => {
+                        (rename(&name), rename(&set).into())
+                    }
+                    value => (rename(&name), value),
+                });
+                *values = entries.collect();
+            }
+            (_, value) => rename_definitions(value, from, to),
+        }
     }
 }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use fwit_engine::cluster::addresses::is_multiplexed;
 use fwit_engine::cluster::members::describe_different_clusters;
 use fwit_engine::diagnostics::connection_check::{AddressProbeResult, FindingSeverity};
-use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft};
+use fwit_plan::plan::{BaseUrl, NodeEntry, PlanDraft};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_quantities::units::Micros;
 use fwit_view_model::number_format::join_with_and;
@@ -12,14 +13,13 @@ use fwit_view_model::page::plan_form::has_leader;
 use fwit_view_model::tone::ColorTone;
 
 use crate::hosts::host_and_port;
-use crate::request_list::parse_draft_protocol;
 use crate::target::is_local_cluster;
 
 const NO_LEADER_MESSAGE: &str =
     "No leader: no node reports one. Check that a majority of the cluster runs.";
 
 struct ListedNode<'a> {
-    draft: &'a NodeDraft,
+    draft: &'a NodeEntry,
     shown_name: String,
     probe: Option<&'a NodeProbe>,
 }
@@ -53,16 +53,24 @@ impl NodeProbeResults {
         self.0.get(&(protocol.into(), url.clone())).map(NodeProbe::state)
     }
 
+    /// Whether the node has responded with HTTP/2 or HTTP/3.
+    pub fn is_multiplexed(&self, protocol: &str, url: &BaseUrl) -> bool {
+        self.0
+            .get(&(protocol.into(), url.clone()))
+            .and_then(NodeProbe::facts)
+            .is_some_and(is_multiplexed)
+    }
+
     /// The valid nodes of a draft. A simulated cluster has none.
     fn nodes<'a>(&'a self, draft: &'a PlanDraft) -> impl Iterator<Item = ListedNode<'a>> {
-        draft.nodes.iter().filter(|_| !draft.is_simulated()).filter_map(|node| {
+        draft.nodes().iter().filter(|_| !draft.is_simulated()).filter_map(|node| {
             let url = BaseUrl::parse(&node.url).ok()?;
-            let shown_name = if draft.protocol == CUSTOM_PROTOCOL {
+            let shown_name = if draft.protocol() == CUSTOM_PROTOCOL {
                 host_and_port(&url)
             } else {
                 node.name.clone()
             };
-            let probe = self.0.get(&(draft.protocol.clone(), url));
+            let probe = self.0.get(&(draft.protocol().into(), url));
             Some(ListedNode { draft: node, shown_name, probe })
         })
     }
@@ -80,8 +88,7 @@ impl NodeProbeResults {
 
     pub fn asks_for_key(&self, draft: &PlanDraft) -> bool {
         // A probe is sent without the requests that log a client in.
-        let logs_in = parse_draft_protocol(draft)
-            .is_some_and(|file| draft.protocol == CUSTOM_PROTOCOL && !file.client_setup.is_empty());
+        let logs_in = draft.protocol_file().is_some_and(|file| !file.client_setup.is_empty());
         !logs_in && self.nodes(draft).any(|node| node.probe.is_some_and(NodeProbe::asks_for_key))
     }
 
@@ -185,7 +192,7 @@ impl NodeProbe {
     /// The error status of `GET /`, if that is all that the draft would send.
     fn root_error(&self, draft: &PlanDraft) -> Option<u16> {
         let status = self.facts.as_ref()?.status.filter(|status| *status > 401)?;
-        let file = parse_draft_protocol(draft).filter(|_| draft.protocol == CUSTOM_PROTOCOL)?;
+        let file = draft.protocol_file()?;
         file.operations.iter().all(|spec| spec.request.label() == "GET /").then_some(status)
     }
 
@@ -290,8 +297,8 @@ impl NodeLabel {
 }
 
 /// The nodes in one text. Names are included only if the user chose them.
-pub fn format_node_list(nodes: &[NodeDraft]) -> String {
-    let entry = |(i, node): (usize, &NodeDraft)| {
+pub fn format_node_list(nodes: &[NodeEntry]) -> String {
+    let entry = |(i, node): (usize, &NodeEntry)| {
         let has_default_name = node.name.is_empty() || node.name == format!("n{}", i + 1);
         if has_default_name { node.url.clone() } else { format!("{}={}", node.name, node.url) }
     };
@@ -307,7 +314,7 @@ mod tests {
     #[test]
     fn each_failure_has_its_own_line_and_stale_results_are_ignored() {
         let draft = target_with("127.0.0.1:7101").draft;
-        let url = BaseUrl::parse(&draft.nodes[0].url).unwrap();
+        let url = BaseUrl::parse(&draft.nodes()[0].url).unwrap();
         let mut probes = NodeProbeResults::default();
         let first = probes.begin_probe("insi", &url);
         assert_eq!(probes.node_labels(&draft)[0].status, "connecting…");

@@ -1,5 +1,7 @@
 //! The built-in protocols in the start screen's menu, and the notes on them.
 
+use fwit_plan::plan::PlanDraft;
+use fwit_plan::protocol::file::ProtocolFile;
 use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, built_in_protocol};
 
 use crate::target::DEFAULT_PROTOCOL;
@@ -32,17 +34,19 @@ pub fn describe_protocol(name: &str) -> String {
     format!("{tried} {}", file.notes).trim_end().into()
 }
 
-/// The JSON of a built-in protocol, as a starting point for a custom one.
-pub fn custom_protocol_json_from_built_in(name: &str) -> Option<String> {
-    let mut file = built_in_protocol(name)?.source_file().clone();
+/// Gives the draft its own copy of its built-in protocol.
+pub fn copy_built_in_protocol(draft: &mut PlanDraft) -> Result<(), String> {
+    let protocol = built_in_protocol(draft.protocol()).ok_or("The protocol is not built in.")?;
     // Only the original was tested.
-    file.tested.clear();
-    Some(fwit_plan::json::to_pretty_string(&file))
+    let file = ProtocolFile { tested: String::new(), ..protocol.source_file().clone() };
+    draft.edit(|document| document.set_protocol_file(&file))?;
+    draft.adapt_to_protocol();
+    Ok(())
 }
 
 #[cfg(test)]
 mod tests {
-    use fwit_plan::protocol::{CUSTOM_PROTOCOL, parse_protocol};
+    use fwit_view_model::page::plan_form::select_protocol;
 
     use super::*;
 
@@ -57,12 +61,13 @@ mod tests {
     #[test]
     fn custom_protocol_starting_points_are_valid() {
         for name in BUILT_IN_PROTOCOLS {
+            let mut draft = crate::target::tests::target_with("a:1").draft;
+            select_protocol(&mut draft, name);
+            copy_built_in_protocol(&mut draft).unwrap();
             assert!(
-                parse_protocol(CUSTOM_PROTOCOL, &custom_protocol_json_from_built_in(name).unwrap())
-                    .is_ok(),
+                draft.protocol_file().is_some() && draft.resolve_protocol().is_some(),
                 "{name}"
             );
         }
-        assert_eq!(custom_protocol_json_from_built_in("none"), None);
     }
 }

@@ -1,23 +1,24 @@
-//! Edits the requests of a custom protocol. The draft's JSON stays the only state: each edit parses
-//! it, changes one part and writes it again, so what the rows can't show is kept.
+//! The requests of a plan's own protocol, and the edits of its long form. What the rows can't show is
+//! kept.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_engine::diagnostics::response_fields::ResponseField;
-use fwit_plan::json::{parse_object, to_pretty_string};
 use fwit_plan::plan::PlanDraft;
 use fwit_plan::protocol::edit::{
     FLOW_NAME, set_login, take_key_from_response, unique_operation_name, update_key_selection,
 };
 use fwit_plan::protocol::file::{
-    CaptureSpec, ExpectationList, ExpectationSpec, FlowStepOptions, FlowStepSpec, KeySelectionSpec,
-    OperationSpec, ProtocolFile, RequestSpec, StepSpec,
+    CaptureSpec, ExpectationList, FlowStepOptions, FlowStepSpec, KeySelectionSpec, OperationSpec,
+    ProtocolFile, RequestSpec, StepSpec,
 };
 use fwit_plan::protocol::{HttpMethod, OperationKind, StepState, switch_steps};
+use serde_json::Value;
 
-use crate::named_values::{list_value_names, name_for_capture, rename_value};
+use crate::named_values::{check_value_name, list_value_names, name_for_capture, rename_value};
 use crate::request_text::{
-    RequestField, parse_capture, parse_pause, parse_status, repeated_header,
+    RequestField, parse_capture, parse_pause, repeated_header, set_expected_status,
+    set_expected_text,
 };
 use crate::row_id::{RequestRole, RowId};
 
@@ -44,19 +45,18 @@ pub enum RowEdit {
     Role(RequestRole),
     /// To this index in its flow.
     Move(usize),
+    /// To the end of the flow with this index.
+    MoveToFlow(usize),
     Remove,
-}
-
-/// The draft's protocol; `None` if its JSON is invalid.
-pub fn parse_draft_protocol(draft: &PlanDraft) -> Option<ProtocolFile> {
-    parse_object(draft.custom.as_bytes()).ok()
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestList {
     pub(crate) file: ProtocolFile,
-    /// As typed, by the name of an operation or a flow. A missing one is 0.
-    pub(crate) weights: BTreeMap<String, String>,
+    /// By the name of an operation or a flow. A missing one is 0.
+    pub(crate) weights: BTreeMap<String, u32>,
+    /// The flows that take no weight above 1.
+    flows_with_own_load: BTreeSet<String>,
     /// The old and the new name of each renamed operation, which the draft's thresholds follow.
     renamed: Vec<[String; 2]>,
 }
@@ -64,48 +64,60 @@ pub struct RequestList {
 impl RequestList {
     pub fn from_draft(draft: &PlanDraft) -> Option<RequestList> {
         Some(RequestList {
-            file: parse_draft_protocol(draft)?,
-            weights: draft.mix.iter().cloned().collect(),
+            file: draft.protocol_file()?.clone(),
+            weights: draft.file().weights().into_iter().collect(),
+            flows_with_own_load: draft.file().load.flows.keys().cloned().collect(),
             renamed: Vec::new(),
         })
     }
 
-    pub(crate) fn with_default_weights(file: ProtocolFile) -> RequestList {
-        let weights =
-            file.default_mix().into_iter().map(|(name, weight)| (name, weight.to_string()));
-        RequestList { weights: weights.collect(), file, renamed: Vec::new() }
-    }
-
-    pub fn write_to(&self, draft: &mut PlanDraft) {
-        draft.custom = to_pretty_string(&self.file);
-        draft.mix = self
-            .file
-            .default_mix()
-            .into_iter()
-            .map(|(name, _)| (name.clone(), self.weight_of(&name).into()))
-            .collect();
-        draft.adapt_to_new_protocol();
-        for [old, new] in &self.renamed {
-            let lines =
-                draft.thresholds.split('\n').map(|line| rename_in_threshold(line, old, new));
-            draft.thresholds = Vec::from_iter(lines).join("\n");
+    /// Unless the list is unchanged, the draft is in the long form afterwards.
+    pub(crate) fn write_to(&self, draft: &mut PlanDraft) -> Result<(), String> {
+        if RequestList::from_draft(draft).as_ref() == Some(self) {
+            return Ok(());
         }
+        let defaults = self.file.default_mix();
+        let mix =
+            Vec::from_iter(defaults.iter().map(|(name, _)| (name.clone(), self.weight_of(name))));
+        draft.edit(|document| {
+            document.set_protocol_file(&self.file)?;
+            for flow in
+                self.flows_with_own_load.iter().filter(|it| !self.file.flows.contains_key(*it))
+            {
+                document.remove(&format!("load.flows.{flow}"));
+            }
+            document
+                .set("mix", if mix == defaults { Value::Null } else { mix.into_iter().collect() })
+        })?;
+        rename_in_thresholds(draft, &self.renamed);
+        Ok(())
     }
 
-    pub fn weight_of(&self, name: &str) -> &str {
-        self.weights.get(name).map_or("0", String::as_str)
+    pub fn weight_of(&self, name: &str) -> u32 {
+        self.weights.get(name).copied().unwrap_or_default()
     }
 
-    /// A weight that is empty or half typed does not switch anything off.
     pub(crate) fn has_weight(&self, name: &str) -> bool {
-        self.weight_of(name).trim() != "0"
+        self.weight_of(name) > 0
     }
 
     pub(crate) fn set_sent(&mut self, name: &str, is_sent: bool) {
-        self.weights.insert(name.into(), u8::from(is_sent).to_string());
+        self.weights.insert(name.into(), is_sent.into());
     }
 
-    /// The flow that new steps are added to. `None` if the requests have no order.
+    pub fn flow_names(&self) -> Vec<String> {
+        self.file.flows.keys().cloned().collect()
+    }
+
+    /// The index of the flow for a new step: that of the row `beside`, or else the last one.
+    pub(crate) fn flow_for_new_step(&self, beside: Option<RowId>) -> Option<usize> {
+        match beside {
+            Some(RowId::Step { flow, .. }) => Some(flow),
+            _ => self.flow_names().iter().rposition(|name| self.has_weight(name)),
+        }
+    }
+
+    /// The flow that pasted steps are added to. `None` if the requests have no order.
     pub(crate) fn last_sent_flow(&self) -> Option<String> {
         self.file.flows.keys().rfind(|name| self.has_weight(name)).cloned()
     }
@@ -114,16 +126,18 @@ impl RequestList {
         self.last_sent_flow().is_some()
     }
 
-    /// Without an order, a flow only loses its weight, so that its steps and pauses can return.
-    pub fn set_in_order(&mut self, is_in_order: bool) {
+    /// Without an order, a flow only passes its weight to its steps, so that they, their pauses and
+    /// that weight can return.
+    pub(crate) fn set_in_order(&mut self, is_in_order: bool) {
         if is_in_order {
             return self.put_in_order();
         }
         for (flow, steps) in self.file.flows.clone() {
-            for (step, state) in steps.iter().zip(StepState::list(&self.file, &steps)) {
-                if state.is_on() && self.has_weight(&flow) {
-                    self.set_sent(step.operation(), true);
-                }
+            let states = steps.iter().zip(StepState::list(&self.file, &steps));
+            let sent = states.filter(|(_, state)| state.is_on()).map(|(step, _)| step.operation());
+            let weight = self.weight_of(&flow);
+            for operation in BTreeSet::from_iter(sent) {
+                *self.weights.entry(operation.into()).or_default() += weight;
             }
             self.set_sent(&flow, false);
         }
@@ -140,13 +154,36 @@ impl RequestList {
                 self.file.flows.entry(flow.clone()).or_default().push(step.into());
             }
         }
-        let mut flows = std::mem::take(&mut self.file.flows);
-        flows.entry(flow).or_default();
-        for step in flows.values_mut().flatten() {
-            step.edit_options(|options| options.enabled = self.has_weight(&options.operation));
+        self.file.flows.entry(flow).or_default();
+        let flows = self.flow_names().into_iter();
+        let weights =
+            BTreeMap::from_iter(flows.map(|name| (name.clone(), self.weight_in_order(&name))));
+        for (_, steps) in self.file.flows.iter_mut().filter(|(name, _)| weights[*name] > 0) {
+            for step in steps {
+                step.edit_options(|it| it.enabled = self.weights.get(&it.operation) > Some(&0));
+            }
         }
-        self.weights = flows.keys().map(|name| (name.clone(), "1".into())).collect();
-        self.file.flows = flows;
+        self.weights = weights;
+    }
+
+    /// Among several flows, the lowest weight of its sent steps. A step that another flow shares has
+    /// the weights of both, and counts only if the flow has no other.
+    fn weight_in_order(&self, flow: &str) -> u32 {
+        let flows = &self.file.flows;
+        let has =
+            |steps: &[FlowStepSpec], name: &str| steps.iter().any(|it| it.operation() == name);
+        let is_own = |name: &&str| flows.values().filter(|steps| has(steps, name)).count() == 1;
+        let names = Vec::from_iter(flows[flow].iter().map(FlowStepSpec::operation));
+        let has_own = names.iter().any(is_own);
+        let weights = names
+            .into_iter()
+            .filter(|name| !has_own || is_own(name))
+            .map(|name| self.weight_of(name));
+        match weights.filter(|weight| *weight > 0).min() {
+            _ if flows.len() == 1 => 1,
+            Some(_) if self.flows_with_own_load.contains(flow) => 1,
+            lowest => lowest.unwrap_or_default(),
+        }
     }
 
     /// Whether it has an operation with this name, which lacks `always_creates`.
@@ -154,34 +191,29 @@ impl RequestList {
         self.file.find_operation(name).is_some_and(|spec| !spec.always_creates)
     }
 
-    pub fn set_always_creates(&mut self, name: &str) {
+    pub(crate) fn set_always_creates(&mut self, name: &str) {
         for spec in self.file.operations.iter_mut().filter(|spec| spec.name == name) {
             spec.always_creates = true;
         }
     }
 
     /// Adds `GET /`, and returns its row.
-    pub fn add_row(&mut self) -> RowId {
-        self.add_operation(&StepSpec::new(RequestSpec::new(HttpMethod::Get, "/")))
+    pub(crate) fn add_row(&mut self, flow: Option<usize>) -> RowId {
+        self.add_operation(&StepSpec::new(RequestSpec::new(HttpMethod::Get, "/")), flow)
     }
 
     pub(crate) fn names(&self) -> BTreeSet<String> {
         self.file.default_mix().into_iter().map(|(name, _)| name).collect()
     }
 
-    fn add_operation(&mut self, step: &StepSpec) -> RowId {
+    fn add_operation(&mut self, step: &StepSpec, flow: Option<usize>) -> RowId {
         let name = unique_operation_name("", &step.request, &mut self.names());
         let index = self.file.operations.len();
         self.file.operations.push(OperationSpec { name: name.clone(), ..step.to_operation() });
         update_key_selection(&mut self.file, index);
-        let last = self.last_sent_flow();
-        self.set_sent(&name, last.is_none());
-        let Some((flow, (_, steps))) = self
-            .file
-            .flows
-            .iter_mut()
-            .enumerate()
-            .find(|(_, (name, _))| Some(*name) == last.as_ref())
+        self.set_sent(&name, flow.is_none());
+        let Some((flow, steps)) =
+            self.file.flows.values_mut().enumerate().find(|(at, _)| Some(*at) == flow)
         else {
             return RowId::Request(RequestRole::Operation, index);
         };
@@ -189,29 +221,41 @@ impl RequestList {
         RowId::Step { flow, index: steps.len() - 1 }
     }
 
+    /// The edit as it is applied to either form.
+    ///
     /// # Errors
-    /// A new name is invalid or in use, or a header is there twice. The message is a sentence.
-    pub fn edit_row(&mut self, row: RowId, edit: RowEdit) -> Result<(), String> {
+    /// A new name is invalid or in use, a header is there twice, or a weight is no number. The
+    /// message is a sentence.
+    pub(crate) fn check_edit(&self, row: RowId, edit: RowEdit) -> Result<RowEdit, String> {
         match edit {
             RowEdit::RenameCapture { from, to } => {
-                return rename_value(&mut self.file, &from, to.trim());
+                check_value_name(&self.file, to.trim())?;
+                Ok(RowEdit::RenameCapture { from, to: to.trim().into() })
             }
             RowEdit::Name(name) if self.names().contains(name.trim()) => {
-                return Err(format!("The name “{}” is in use: choose another.", name.trim()));
+                Err(format!("The name “{}” is in use: choose another.", name.trim()))
             }
             RowEdit::Request(RequestField::Headers, ref text)
-                if repeated_header(text).is_some() =>
+                if let Some(name) = repeated_header(text) =>
             {
-                let name = repeated_header(text).unwrap_or_default();
-                return Err(format!(
+                Err(format!(
                     "“{name}” is there twice: put its values in one line, with a comma between them."
-                ));
+                ))
+            }
+            RowEdit::Weight(text) if text.trim().parse::<u32>().is_err() => {
+                Err("The weight is a whole number from 0 up.".into())
             }
             RowEdit::Request(RequestField::Path, text) if row.has_named_captures() => {
-                let path = self.with_captured_values(row, text);
-                self.separate_step(row);
-                self.edit_request(row, RowEdit::Request(RequestField::Path, path));
+                Ok(RowEdit::Request(RequestField::Path, self.with_captured_values(row, text)))
             }
+            edit => Ok(edit),
+        }
+    }
+
+    pub(crate) fn edit_row(&mut self, row: RowId, edit: RowEdit) {
+        match edit {
+            RowEdit::RenameCapture { from, to } => drop(rename_value(&mut self.file, &from, &to)),
+            RowEdit::MoveToFlow(to) => drop(self.move_to_flow(row, to)),
             RowEdit::Pause(text) => self.edit_flow(row, &|steps, index| {
                 steps[index].edit_options(|options| options.think = parse_pause(&text));
             }),
@@ -224,14 +268,28 @@ impl RequestList {
                 self.edit_request(row, edit);
             }
         }
-        Ok(())
+    }
+
+    fn move_to_flow(&mut self, row: RowId, to: usize) -> Option<()> {
+        let RowId::Step { flow, index } = row else { return None };
+        let step = self.file.flows.values().nth(flow)?.get(index)?.clone();
+        self.file.flows.values_mut().nth(to)?.push(step);
+        self.edit_flow(row, &|steps, index| drop(steps.remove(index)));
+        self.remove_empty_flows();
+        Some(())
+    }
+
+    /// An empty list keeps its order for the next step.
+    fn remove_empty_flows(&mut self) {
+        let ProtocolFile { operations, flows, client_setup, .. } = &mut self.file;
+        flows.retain(|_, steps| operations.is_empty() || !steps.is_empty());
+        client_setup.retain(|it| it.flow.as_ref().is_none_or(|flow| flows.contains_key(flow)));
     }
 
     /// In a typed path, `{id}` is the value `${id}` if a request captures that. A row that has a key
     /// already shows it in this way, and keeps it.
-    fn with_captured_values(&mut self, row: RowId, mut path: String) -> String {
-        let has_key =
-            self.parts_mut(row).is_some_and(|parts| parts.request.path.contains("${key}"));
+    fn with_captured_values(&self, row: RowId, mut path: String) -> String {
+        let has_key = row.request(&self.file).is_some_and(|it| it.path.contains("${key}"));
         for name in list_value_names(&self.file).iter().filter(|name| !has_key || *name != "id") {
             let placeholder = format!("${{{name}}}");
             path = path
@@ -285,23 +343,17 @@ impl RequestList {
                 set_kind(operation.and(self.file.operations.get_mut(index))?, is_read);
                 update_key_selection(&mut self.file, index);
             }
-            RowEdit::Weight(text) => drop(self.weights.insert(operation?, text)),
+            RowEdit::Weight(text) => {
+                self.weights.insert(operation?, text.trim().parse().ok()?);
+            }
             RowEdit::Switch(is_on) if matches!(row, RowId::Step { .. }) => {
                 switch_steps(&mut self.file, &operation?, is_on);
             }
             RowEdit::Switch(is_on) => self.set_sent(&operation?, is_on),
             RowEdit::ExpectedStatus(text) => {
-                self.parts_mut(row)?.edit_expectation(
-                    |it| it.status.is_some(),
-                    |expect| expect.status = parse_status(&text),
-                );
+                set_expected_status(self.parts_mut(row)?.expect, &text);
             }
-            RowEdit::ExpectedText(text) => self.parts_mut(row)?.edit_expectation(
-                |it| it.condition.contains.is_some(),
-                |expect| {
-                    expect.condition.contains = Some(text).filter(|text| !text.is_empty());
-                },
-            ),
+            RowEdit::ExpectedText(text) => set_expected_text(self.parts_mut(row)?.expect, &text),
             RowEdit::KeyPlace(text) => set_key_place(&mut self.file, (role, index), text.trim()),
             RowEdit::Pick(field) if row.has_named_captures() => {
                 self.add_capture(row, field.place)?;
@@ -323,6 +375,7 @@ impl RequestList {
             RowEdit::Role(_)
             | RowEdit::Pause(_)
             | RowEdit::Move(_)
+            | RowEdit::MoveToFlow(_)
             | RowEdit::RenameCapture { .. } => {}
         }
         Some(())
@@ -360,16 +413,10 @@ impl RequestList {
             self.file.operations.get(index)?.clone();
         self.file.operations.remove(index);
         self.weights.remove(&name);
-        // An empty list keeps its order for the next step.
-        let is_empty = self.file.operations.is_empty();
-        self.file.flows.retain(|_, steps| {
+        for steps in self.file.flows.values_mut() {
             steps.retain(|step| step.operation() != name);
-            is_empty || !steps.is_empty()
-        });
-        let flows = &self.file.flows;
-        self.file
-            .client_setup
-            .retain(|it| it.flow.as_ref().is_none_or(|flow| flows.contains_key(flow)));
+        }
+        self.remove_empty_flows();
         for spec in &mut self.file.operations {
             spec.deleted_by.take_if(|delete| *delete == name);
         }
@@ -379,7 +426,7 @@ impl RequestList {
 
     fn change_role(&mut self, row: RowId, role: RequestRole) -> Option<()> {
         if role == RequestRole::Login {
-            return self.make_login(row, CaptureSpec::Pointer("/token".into()));
+            return self.make_login(row, default_token_place());
         }
         let step = self.remove_request(row)?;
         if let Some(steps) = role.steps_mut(&mut self.file) {
@@ -389,7 +436,7 @@ impl RequestList {
                 step,
             );
         } else {
-            self.add_operation(&step);
+            self.add_operation(&step, self.flow_for_new_step(None));
         }
         Some(())
     }
@@ -439,12 +486,25 @@ impl RequestList {
     }
 }
 
-/// A threshold begins with its operation, or with `abort:` and then that.
-fn rename_in_threshold(line: &str, old: &str, new: &str) -> String {
-    let condition = line.split_once(':').map_or(line, |(_, rest)| rest).trim_start();
-    match condition.strip_prefix(old).filter(|rest| rest.starts_with('.')) {
-        Some(rest) => format!("{}{new}{rest}", &line[..line.len() - condition.len()]),
-        None => line.into(),
+/// Until the user chooses another one.
+pub(crate) fn default_token_place() -> CaptureSpec {
+    CaptureSpec::Pointer("/token".into())
+}
+
+/// `renamed` has old and new names. A threshold begins with its operation, or with `abort:` and then
+/// that.
+pub(crate) fn rename_in_thresholds(draft: &mut PlanDraft, renamed: &[[String; 2]]) {
+    let rename = |line: &String| {
+        let condition = line.split_once(':').map_or(&**line, |(_, rest)| rest).trim_start();
+        let found = renamed.iter().find_map(|[old, new]| {
+            let rest = condition.strip_prefix(old).filter(|rest| rest.starts_with('.'))?;
+            Some(format!("{}{new}{rest}", &line[..line.len() - condition.len()]))
+        });
+        found.unwrap_or_else(|| line.clone())
+    };
+    let lines = Vec::from_iter(draft.file().thresholds.iter().map(rename));
+    if lines != draft.file().thresholds {
+        draft.set("thresholds", lines);
     }
 }
 
@@ -453,23 +513,6 @@ struct RequestParts<'a> {
     request: &'a mut RequestSpec,
     expect: &'a mut ExpectationList,
     capture: &'a mut BTreeMap<String, CaptureSpec>,
-}
-
-impl RequestParts<'_> {
-    /// Edits the first item of the list that `is_shown` in the field, or else the first one.
-    fn edit_expectation(
-        self,
-        is_shown: fn(&ExpectationSpec) -> bool,
-        edit: impl FnOnce(&mut ExpectationSpec),
-    ) {
-        let list = &mut self.expect.0;
-        if list.is_empty() {
-            list.push(ExpectationSpec::default());
-        }
-        let index = list.iter().position(is_shown).unwrap_or_default();
-        edit(&mut list[index]);
-        list.retain(|expect| *expect != ExpectationSpec::default());
-    }
 }
 
 /// Gives the operations of a pool generated keys, if nothing fills it any more.

@@ -1,13 +1,13 @@
 //! What the rows of the form's list show: one for each step, and for each request outside the flows.
 
 use fwit_engine::diagnostics::trial::{TrialRequestResult, TrialRole};
-use fwit_plan::plan::fields::field_label;
 use fwit_plan::plan::{BaseUrl, PlanDraft, ValidationProblem};
 use fwit_plan::protocol::file::{
-    CaptureSpec, ExpectationSpec, FailureAction, FlowStepOptions, OperationSpec, ProtocolFile,
-    RequestSpec, StepSpec,
+    CaptureSpec, ExpectationSpec, FailureAction, FlowStepOptions, FlowStepSpec, OperationSpec,
+    ProtocolFile, RequestSpec, StepSpec,
 };
-use fwit_plan::protocol::{CUSTOM_PROTOCOL, OperationKind, StepState};
+use fwit_plan::protocol::{OperationKind, StepState};
+use fwit_view_model::page::plan_form::describe_with_label;
 
 use crate::request_list::RequestList;
 use crate::request_text::{RequestField, expected_text, format_capture, text_of};
@@ -120,7 +120,7 @@ impl RequestRow {
 /// The path that the nodes' addresses put before that of each request. Empty if they have none, and
 /// `…` if they have different ones.
 pub fn common_base_path(draft: &PlanDraft) -> String {
-    let urls = draft.nodes.iter().filter_map(|node| BaseUrl::parse(&node.url).ok());
+    let urls = draft.nodes().iter().filter_map(|node| BaseUrl::parse(&node.url).ok());
     let paths =
         urls.map(|url| url.to_string().strip_prefix(&url.origin()).unwrap_or_default().to_owned());
     paths
@@ -130,12 +130,11 @@ pub fn common_base_path(draft: &PlanDraft) -> String {
 
 /// A problem as a sentence that begins with its row, or with its field's label.
 pub fn describe_form_problem(draft: &PlanDraft, problem: &ValidationProblem) -> String {
-    let rows = if draft.protocol == CUSTOM_PROTOCOL { list_rows(draft) } else { Vec::new() };
+    let rows = list_rows(draft);
     let of_row = rows
         .iter()
         .find_map(|row| Some(format!("{}: {}", row.title(), row.describe_problem(problem)?)));
-    let text =
-        of_row.unwrap_or_else(|| format!("{} {}", field_label(&problem.field), problem.message));
+    let text = of_row.unwrap_or_else(|| describe_with_label(problem));
     format!("{}.", text.trim_end_matches('.'))
 }
 
@@ -178,9 +177,9 @@ fn rows_outside_load(role: RequestRole, steps: &[StepSpec], usage: &str) -> Vec<
 }
 
 fn rows_of_mix(draft: &PlanDraft, list: &RequestList) -> Vec<RequestRow> {
-    let number = |weight: &str| weight.trim().parse::<f64>().unwrap_or_default();
-    let shared = list.weights.iter().filter(|(name, _)| !draft.flow_loads.contains_key(*name));
-    let total: f64 = shared.map(|(_, weight)| number(weight)).sum();
+    let shared =
+        list.weights.iter().filter(|(name, _)| !draft.file().load.flows.contains_key(*name));
+    let total: f64 = shared.map(|(_, weight)| f64::from(*weight)).sum();
     let plan = std::cell::LazyCell::new(|| draft.to_plan().ok());
     let mut rows = Vec::new();
     for (index, spec) in list.file.operations.iter().enumerate() {
@@ -190,8 +189,14 @@ fn rows_of_mix(draft: &PlanDraft, list: &RequestList) -> Vec<RequestRow> {
         }
         let is_needed =
             || plan.iter().any(|plan| plan.operations_in_mix().any(|sent| sent.name == spec.name));
-        let usage = match &spec.off_by_default {
-            _ if is_on => format!("{:.0} % of the load", (100.0 * number(weight) / total).max(1.0)),
+        // The short form has the reason only in the step.
+        let steps = list.file.flows.values().flatten().filter(|it| it.operation() == spec.name);
+        let mut reasons = steps.filter(|it| !it.is_enabled()).filter_map(FlowStepSpec::reason);
+        let risk = spec.off_by_default.as_deref().or_else(|| reasons.next());
+        let usage = match risk {
+            _ if is_on => {
+                format!("{:.0} % of the load", (100.0 * f64::from(weight) / total).max(1.0))
+            }
             _ if is_needed() => "Still sent when another request needs an ID".into(),
             Some(risk) => format!("Off: it {risk}"),
             None => "Off".into(),
@@ -200,8 +205,8 @@ fn rows_of_mix(draft: &PlanDraft, list: &RequestList) -> Vec<RequestRow> {
         row.field_paths.push(format!("mix.{}", spec.name));
         rows.push(RequestRow {
             is_on,
-            needs_consent: !is_on && spec.off_by_default.is_some(),
-            weight: weight.into(),
+            needs_consent: !is_on && risk.is_some(),
+            weight: weight.to_string(),
             ..row
         });
     }
@@ -211,7 +216,7 @@ fn rows_of_mix(draft: &PlanDraft, list: &RequestList) -> Vec<RequestRow> {
 fn rows_of_flows(draft: &PlanDraft, list: &RequestList) -> Vec<RequestRow> {
     let file = &list.file;
     let is_only_flow = file.flows.len() == 1
-        && draft.flow_loads.is_empty()
+        && draft.file().load.flows.is_empty()
         && file.operations.iter().all(|spec| !list.has_weight(&spec.name));
     let mut rows = Vec::new();
     for (flow, (name, steps)) in file.flows.iter().enumerate().filter(|_| list.is_in_order()) {

@@ -2,7 +2,9 @@
 
 use fwit_plan::json::{parse_json, to_compact_string};
 use fwit_plan::protocol::HttpMethod;
-use fwit_plan::protocol::file::{BodyConditionSpec, CaptureSpec, ExpectationSpec, RequestSpec};
+use fwit_plan::protocol::file::{
+    BodyConditionSpec, CaptureSpec, ExpectationList, ExpectationSpec, RequestSpec,
+};
 use serde_json::Value;
 
 /// How a row shows `${key}` in a path.
@@ -114,9 +116,33 @@ pub(crate) fn parse_pause(text: &str) -> Option<Value> {
         .then(|| Vec::from_iter(text.split("..").map(with_unit)).join("..").into())
 }
 
-pub(crate) fn parse_status(text: &str) -> Option<Value> {
+pub(crate) fn set_expected_status(list: &mut ExpectationList, text: &str) {
     let text = text.trim();
-    (!text.is_empty()).then(|| text.parse::<u16>().map_or(text.into(), Value::from))
+    let status = (!text.is_empty()).then(|| text.parse::<u16>().map_or(text.into(), Value::from));
+    edit_expectation(list, |it| it.status.is_some(), |expect| expect.status = status);
+}
+
+pub(crate) fn set_expected_text(list: &mut ExpectationList, text: &str) {
+    let contains = (!text.is_empty()).then(|| text.into());
+    edit_expectation(
+        list,
+        |it| it.condition.contains.is_some(),
+        |it| it.condition.contains = contains,
+    );
+}
+
+/// Edits the first item of the list that `is_shown` in the field, or else the first one.
+fn edit_expectation(
+    ExpectationList(list): &mut ExpectationList,
+    is_shown: fn(&ExpectationSpec) -> bool,
+    edit: impl FnOnce(&mut ExpectationSpec),
+) {
+    if list.is_empty() {
+        list.push(ExpectationSpec::default());
+    }
+    let index = list.iter().position(is_shown).unwrap_or_default();
+    edit(&mut list[index]);
+    list.retain(|expect| *expect != ExpectationSpec::default());
 }
 
 /// The text that the body must contain. `None` if there is a condition that a row can't show.

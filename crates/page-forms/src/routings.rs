@@ -62,8 +62,7 @@ impl ComparedRoutings {
             Vec::from_iter(self.0.iter().filter(|it| has_leader || !it.needs_leader()).cloned());
         match possible.len() {
             2.. => possible,
-            _ if !has_leader && draft.routing.is_stickiness() => vec![Routing::HOME],
-            _ => vec![draft.routing.clone()],
+            _ => vec![draft.file().routing()],
         }
     }
 
@@ -73,7 +72,7 @@ impl ComparedRoutings {
         let Some(own) = routings.iter().rfind(|it| !it.names_reads()).or(routings.first()) else {
             return;
         };
-        draft.routing = own.clone();
+        draft.set_routing(own);
         *self = ComparedRoutings::new(routings);
     }
 }
@@ -132,7 +131,7 @@ mod tests {
             assert!(chosen.iter().all(|own| offered.iter().any(|(it, _)| it == own)), "{chosen:?}");
         }
 
-        draft.protocol = "s3".into();
+        fwit_view_model::page::plan_form::select_protocol(&mut draft, "s3");
         assert_eq!(compared.list(&draft), [Routing::HOME]);
         assert!(offered_routings(&draft, &[]).iter().all(|(it, _)| !it.needs_leader()));
     }

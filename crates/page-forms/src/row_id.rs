@@ -1,6 +1,6 @@
 //! Identifies a row of the form's list, and finds its request in the protocol.
 
-use fwit_plan::protocol::file::{ProtocolFile, StepSpec};
+use fwit_plan::protocol::file::{ProtocolFile, RequestSpec, StepSpec};
 
 /// When a request is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
@@ -79,6 +79,19 @@ impl RowId {
                 ))
             }
         }
+    }
+
+    pub(crate) fn request(self, file: &ProtocolFile) -> Option<&RequestSpec> {
+        let (role, index) = self.locate(file)?;
+        let steps = match role {
+            RequestRole::Login => return Some(&file.login.as_ref()?.request),
+            RequestRole::Operation => return Some(&file.operations.get(index)?.request),
+            RequestRole::Setup => &file.setup,
+            RequestRole::ClientSetup => &file.client_setup,
+            RequestRole::ClientTeardown => &file.client_teardown,
+            RequestRole::Teardown => &file.teardown,
+        };
+        Some(&steps.get(index)?.request)
     }
 
     pub fn role(self) -> RequestRole {

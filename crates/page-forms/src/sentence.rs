@@ -197,13 +197,13 @@ mod tests {
         );
         assert_eq!(
             describe("https://a/x b:1/x", LoadKind::Sweep, &[]),
-            "9 runs, 3 min 18 s of load. Up to 50 clients. Sends GET to a and b:1."
+            "9 runs, 1 min 30 s of load. Up to 50 clients. Sends GET to a and b:1."
         );
         let api = "curl a:1/items --json '{}'\ncurl a:1/items/17\ncurl -X DELETE a:1/items/17";
         let no_delete = ("mix.delete_items", "0");
         assert_eq!(
             describe(api, LoadKind::Steady, &[no_delete]),
-            "One run, 22 s of load. Sends GET and POST to a:1. Created records may remain."
+            "One run, 10 s of load. Sends GET and POST to a:1. Created records may remain."
         );
         let text = describe(api, LoadKind::Capacity, &[no_delete, ("cleanup", "true")]);
         assert!(

@@ -3,29 +3,23 @@
 //! Invariant: a URL gets only GET requests, unless the user has chosen a protocol or sees a list of
 //! requests. The built-in protocol of a link or a file applies only to its own addresses.
 
-use fwit_plan::json::to_pretty_string;
 use fwit_plan::plan::address_list::{AddressListEntry, parse_address_list};
 use fwit_plan::plan::duration::parse_duration_to_seconds;
 use fwit_plan::plan::source::{detect_written_kind, explain_missing_plan};
-use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft, RowOrder, default_nodes};
+use fwit_plan::plan::{BaseUrl, NodeEntry, PlanDraft, RowOrder, default_nodes};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_request_import::{
     ImportOptions, ImportedProtocol, PastedCookies, RequestOrder, TypedUrl, USERS_FILE,
     auth_spec_from_header, import_further_steps, import_requests, import_selected_operations,
 };
-use fwit_view_model::page::plan_form::{
-    edit_draft_updating_name, next_unused_node_name, select_protocol,
-};
+use fwit_view_model::page::plan_form::{name_unnamed_nodes, select_protocol};
 use serde::{Deserialize, Serialize};
 
-use crate::appended_requests::append_requests;
-use crate::credentials::expects_key;
-use crate::draft_yaml::{read_edited_yaml, read_plan_text};
+use crate::draft_yaml::{read_plan_text, without_secrets};
+use crate::list_edits::append;
 use crate::named_values::list_value_names;
-use crate::request_list::{RequestList, parse_draft_protocol};
+use crate::request_list::RequestList;
 
-/// The fields of the form that return with a suspended protocol.
-const PROTOCOL_SETTINGS: [&str; 4] = ["subscribers", "keys.preload", "cleanup", "key_per_client"];
 /// In the protocol menu: the requests of a file or a link.
 pub const OWN_PROTOCOL: &str = "own";
 
@@ -49,6 +43,8 @@ pub struct AppliedText {
     pub is_plan: bool,
     /// Whether nothing was applied, because the user has to choose between a mix and a flow.
     pub needs_order: bool,
+    /// Why the edited YAML was not applied. Its `masked_text` is still kept.
+    pub refusal: Option<String>,
     /// What was changed or left out.
     pub notes: Vec<String>,
 }
@@ -61,8 +57,7 @@ impl AppliedText {
             cookies: imported.cookies.map(|cookies| cookies.0),
             notes: imported.notes_for_form,
             user: imported.user.map(|user| user.map(|part| part.0)),
-            is_plan: false,
-            needs_order: false,
+            ..AppliedText::default()
         }
     }
 }
@@ -108,8 +103,7 @@ impl Target {
             true => changed.apply_requests(text, only, order),
             false => changed.apply_addresses(text),
         }?;
-        edit_draft_updating_name(&mut self.draft, |draft| *draft = changed.draft);
-        self.choice = changed.choice;
+        *self = changed;
         Ok(applied)
     }
 
@@ -125,15 +119,19 @@ impl Target {
                 .is_ok_and(has_dependent_steps)
     }
 
-    /// `draft` is that of a first visit. Its protocol is not chosen for any address.
-    pub fn for_new_test(mut draft: PlanDraft) -> Target {
-        draft.set_field_text("name", "");
-        Target { draft, choice: ProtocolChoice { is_from_menu: true, ..ProtocolChoice::default() } }
+    /// It has nothing of an earlier test. A protocol that the user chooses is for any address.
+    pub fn for_new_test() -> Target {
+        let choice = ProtocolChoice { is_from_menu: true, ..ProtocolChoice::default() };
+        Target { draft: PlanDraft::default(), choice }
     }
 
     /// Replaces the plan by its edited YAML.
-    pub fn apply_yaml(&mut self, text: &str) -> Result<AppliedText, String> {
-        Ok(self.use_plan(read_edited_yaml(&self.draft, text)?))
+    pub fn apply_yaml(&mut self, text: &str) -> AppliedText {
+        let applied = match read_plan_text(text) {
+            Ok(draft) => self.use_plan(draft),
+            Err(error) => AppliedText { refusal: Some(error), ..AppliedText::default() },
+        };
+        AppliedText { masked_text: without_secrets(text), ..applied }
     }
 
     fn use_plan(&mut self, draft: PlanDraft) -> AppliedText {
@@ -147,33 +145,41 @@ impl Target {
         if let Some(draft) = read_if_plan(text)? {
             return Ok(self.use_plan(draft));
         }
-        let mut list = RequestList::from_draft(&self.draft)
+        let list = RequestList::from_draft(&self.draft)
             .ok_or("The test's requests can't be read. Choose “New test”.")?;
         let mut other = self.clone();
         let applied = other.read_further_requests(&list, text, only)?;
-        let is_known = |node: &&NodeDraft| {
-            self.draft.nodes.iter().any(|own| normalize(&own.url) == normalize(&node.url))
+        let is_known = |node: &&NodeEntry| {
+            self.draft.nodes().iter().any(|own| normalize(&own.url) == normalize(&node.url))
         };
-        if let Some(foreign) = other.draft.nodes.iter().find(|node| !is_known(node))
-            && !self.draft.nodes.is_empty()
+        if let Some(foreign) = other.draft.nodes().iter().find(|node| !is_known(node))
+            && !self.draft.nodes().is_empty()
         {
             return Err(format!(
                 "These requests go to {}, but a test sends all its steps to its own address. Change one of the two, or choose “New test”.",
                 foreign.url
             ));
         }
-        let added = RequestList::from_draft(&other.draft).ok_or("These requests can't be read.")?;
-        let has_login = added.file.login.is_some();
-        append_requests(&mut list, added, expects_key(&self.draft))?;
-        edit_draft_updating_name(&mut self.draft, |draft| {
-            list.write_to(draft);
-            draft.data = other.draft.data.into_iter().chain(draft.data.clone()).collect();
-            if draft.nodes.is_empty() {
-                draft.nodes = other.draft.nodes;
+        let mut draft = self.draft.clone();
+        append(&mut draft, &other.draft)?;
+        for (name, entry) in &other.draft.file().data {
+            if !draft.file().data.contains_key(name) {
+                draft.set(&format!("data.{name}.order"), entry.order);
             }
-        });
+        }
+        if draft.nodes().is_empty() {
+            draft.edit_nodes(|nodes| *nodes = other.draft.nodes().to_vec());
+        }
+        draft.adapt_to_protocol();
         // A pasted token is of no use to a test that gets its own.
-        let takes_key = list.file.auth.is_some() && list.file.login.is_some() == has_login;
+        let has_login =
+            |draft: &PlanDraft| draft.protocol_file().is_some_and(|it| it.login.is_some());
+        let has_place = match draft.document().is_short() {
+            true => draft.document().get("auth").is_some(),
+            false => draft.protocol_file().is_some_and(|file| file.auth.is_some()),
+        };
+        let takes_key = has_place && has_login(&draft) == has_login(&other.draft);
+        self.draft = draft;
         Ok(AppliedText { credentials: applied.credentials.filter(|_| takes_key), ..applied })
     }
 
@@ -193,7 +199,7 @@ impl Target {
         } else {
             import_requests(text, &self.import_options(only, RequestOrder::Ignored))?
         };
-        self.use_import(&imported);
+        self.use_import(&imported)?;
 
         Ok(AppliedText::from_import(imported, text))
     }
@@ -211,7 +217,7 @@ impl Target {
         order: RequestOrder,
     ) -> Result<AppliedText, String> {
         let imported = import_requests(text, &self.import_options(only, order))?;
-        self.use_import(&imported);
+        self.use_import(&imported)?;
         Ok(AppliedText::from_import(imported, text))
     }
 
@@ -237,15 +243,16 @@ impl Target {
                 .into());
         }
         // They were trusted as parts of another system.
-        if !self
-            .draft
-            .nodes
-            .iter()
-            .any(|node| normalized_addresses(text).contains(&normalize(&node.url)))
+        if !self.draft.file().cluster.trusted_origins.is_empty()
+            && !self
+                .draft
+                .nodes()
+                .iter()
+                .any(|node| normalized_addresses(text).contains(&normalize(&node.url)))
         {
-            self.draft.trusted_origins.clear();
+            self.draft.set("cluster.trusted_origins", ());
         }
-        self.replace_nodes(entries);
+        self.replace_nodes(entries, self.draft.nodes().to_vec());
         Ok(AppliedText { masked_text: text.into(), ..AppliedText::default() })
     }
 
@@ -255,52 +262,58 @@ impl Target {
         text: &str,
     ) -> Result<AppliedText, String> {
         let PlainUrls { nodes, imported } = PlainUrls::import(entries)?;
-        self.use_import(&imported);
-        self.replace_nodes(nodes);
+        self.use_import(&imported)?;
+        self.replace_nodes(nodes, self.draft.nodes().to_vec());
         Ok(AppliedText::from_import(imported, text))
     }
 
     /// Replaces the requests, the nodes and the trusted origins, so that no earlier host gets the
-    /// new requests.
-    pub fn use_import(&mut self, imported: &ImportedProtocol) {
+    /// new requests. Of a built-in protocol's settings, only those that the user has typed stay.
+    pub fn use_import(&mut self, imported: &ImportedProtocol) -> Result<(), String> {
         self.suspend_choice();
+        let earlier = self.draft.clone();
         let draft = &mut self.draft;
-        draft.custom = to_pretty_string(&imported.file);
-        if draft.protocol != CUSTOM_PROTOCOL {
-            select_protocol(draft, CUSTOM_PROTOCOL);
+        if earlier.protocol() != CUSTOM_PROTOCOL {
+            *draft = PlanDraft::default();
+            draft.native.clone_from(&earlier.native);
+            draft.adopt_typed_settings(&earlier);
         }
-        // An earlier operation of the same name must not pass on its weight.
-        RequestList::with_default_weights(imported.file.clone()).write_to(draft);
-        draft.trusted_origins.clear();
+        let routing = draft.file().routing();
+        draft.edit(|document| document.replace_requests(&imported.to_document()))?;
+        draft.set_routing(&routing);
         // The clients begin during one pass, and each completes several.
-        for (field, passes) in [("load.warmup_s", 1), ("load.duration_s", 3)] {
+        for (field, passes) in [("load.warmup", 1), ("load.duration", 3)] {
             let needed_s = passes * imported.pass_s;
-            let current_s =
-                draft.field_text(field).and_then(|text| parse_duration_to_seconds(text.trim()));
-            if current_s.is_some_and(|current_s| current_s < needed_s.into()) {
-                draft.set_field_text(field, needed_s.to_string());
+            let current_s = parse_duration_to_seconds(&draft.value_text(field));
+            let is_timed = !draft.file().load.has_count_limit();
+            if is_timed && current_s.is_some_and(|current_s| current_s < needed_s.into()) {
+                draft.set(field, needed_s);
             }
         }
         if imported.needs_users() {
-            draft.data.entry(USERS_FILE.into()).or_default().order = RowOrder::PerClient;
+            draft.set(&format!("data.{USERS_FILE}.order"), RowOrder::PerClient);
         }
+        draft.adapt_to_protocol();
         let entry = |url: &String| AddressListEntry { name: None, address: url.clone() };
-        self.replace_nodes(imported.nodes.iter().map(entry).collect());
+        self.replace_nodes(imported.nodes.iter().map(entry).collect(), earlier.nodes().to_vec());
+        Ok(())
     }
 
-    /// Nodes that remain keep their names and their extra addresses.
-    fn replace_nodes(&mut self, entries: Vec<AddressListEntry>) {
-        let draft = &mut self.draft;
-        let before = std::mem::take(&mut draft.nodes);
+    /// Nodes that were there `before` keep their names and their extra addresses.
+    fn replace_nodes(&mut self, entries: Vec<AddressListEntry>, mut before: Vec<NodeEntry>) {
+        let mut nodes = Vec::<NodeEntry>::new();
         for AddressListEntry { name, address } in entries {
-            let same = before.iter().find(|node| normalize(&node.url) == normalize(&address));
-            let mut node = NodeDraft { url: address, ..same.cloned().unwrap_or_default() };
+            let same =
+                before.extract_if(.., |node| normalize(&node.url) == normalize(&address)).next();
+            let mut node = NodeEntry { url: address, ..same.unwrap_or_default() };
             node.name = name.unwrap_or(node.name);
-            if node.name.is_empty() || draft.nodes.iter().any(|other| other.name == node.name) {
-                node.name = next_unused_node_name(draft);
+            if nodes.iter().any(|other| other.name == node.name) {
+                node.name.clear();
             }
-            draft.nodes.push(node);
+            nodes.push(node);
         }
+        name_unnamed_nodes(&mut nodes);
+        self.draft.edit_nodes(|own| *own = nodes);
     }
 
     /// Chooses an item of the protocol menu for the addresses in `text`, which must be applied next.
@@ -314,7 +327,6 @@ impl Target {
                 select_protocol(&mut self.draft, name);
             }
         }
-        edit_draft_updating_name(&mut self.draft, |_| ());
         self.choice.addresses = normalized_addresses(text);
         self.choice.has_protocol = name != CUSTOM_PROTOCOL;
         self.choice.is_from_menu = true;
@@ -328,15 +340,9 @@ impl Target {
 
     fn resume_choice(&mut self) {
         let Some(chosen) = self.choice.suspended.take() else { return };
-        let draft = &mut self.draft;
-        for path in PROTOCOL_SETTINGS {
-            draft.set_field_text(path, chosen.field_text(path).unwrap_or_default());
-        }
-        draft.protocol = chosen.protocol;
-        draft.custom = chosen.custom;
-        draft.mix = chosen.mix;
-        draft.nodes = chosen.nodes;
-        draft.trusted_origins = chosen.trusted_origins;
+        let meanwhile = std::mem::replace(&mut self.draft, chosen);
+        self.draft.adopt_typed_settings(&meanwhile);
+        self.draft.native = meanwhile.native;
     }
 }
 
@@ -358,7 +364,7 @@ pub struct ProtocolChoice {
 impl ProtocolChoice {
     /// The draft's protocol, for its nodes.
     pub fn from_draft(draft: &PlanDraft) -> ProtocolChoice {
-        let addresses = draft.nodes.iter().map(|node| normalize(&node.url)).collect();
+        let addresses = draft.nodes().iter().map(|node| normalize(&node.url)).collect();
         ProtocolChoice { addresses, has_protocol: true, ..ProtocolChoice::default() }
     }
 
@@ -376,14 +382,20 @@ impl ProtocolChoice {
 
     /// Whether the list of requests is the test, and the box has only its address.
     pub fn is_list_of(&self, draft: &PlanDraft) -> bool {
-        self.is_active() && draft.protocol == CUSTOM_PROTOCOL
+        self.is_active() && draft.protocol() == CUSTOM_PROTOCOL
     }
 
     /// The title of the requests that a file or a link has supplied.
     pub fn own_protocol_title(&self, draft: &PlanDraft) -> Option<String> {
         let chosen = self.suspended.as_ref().or(self.has_protocol.then_some(draft))?;
-        let file = parse_draft_protocol(chosen);
-        (chosen.protocol == CUSTOM_PROTOCOL).then(|| file.map_or("JSON".into(), |file| file.title))
+        Some(chosen.protocol_file()?.title.clone())
+    }
+
+    /// What the browser may store.
+    #[must_use]
+    pub fn without_secrets(&self) -> ProtocolChoice {
+        let suspended = self.suspended.as_ref().map(PlanDraft::without_secrets);
+        ProtocolChoice { suspended, ..self.clone() }
     }
 
     /// Whether the chosen protocol applies to these addresses.
@@ -451,7 +463,7 @@ pub const DEFAULT_PROTOCOL: &str = "insi";
 
 /// Whether all nodes are those of fwit's local cluster.
 pub fn is_local_cluster(draft: &PlanDraft) -> bool {
-    !draft.is_simulated() && are_local_nodes(draft.nodes.iter().map(|node| normalize(&node.url)))
+    !draft.is_simulated() && are_local_nodes(draft.nodes().iter().map(|node| normalize(&node.url)))
 }
 
 fn are_local_nodes(mut addresses: impl ExactSizeIterator<Item = String>) -> bool {
@@ -575,8 +587,10 @@ pub(crate) mod tests {
         ] {
             assert_eq!(describe(&target_with(text)), expected);
         }
-        assert_eq!(target_with("a:1/x").draft.name, "GET http://a:1/x");
-        assert!(target_with("http://a:1/x?ids=1,2").draft.custom.contains("/x?ids=1,2"));
+        assert_eq!(target_with("a:1/x").draft.field_text("name"), "GET http://a:1/x");
+        assert!(
+            target_with("http://a:1/x?ids=1,2").draft.document().to_yaml().contains("/x?ids=1,2")
+        );
         for named in ["auth=http://a:1/x", "token=b:1 auth:2"] {
             assert_eq!(
                 target_with("").apply_text(named, &[], RequestOrder::Ignored).unwrap().masked_text,
@@ -598,7 +612,7 @@ pub(crate) mod tests {
         let mut target = target_with("a:1, b:1");
         target.choose_protocol("etcd", "a:1, b:1");
         target.choice = ProtocolChoice::from_draft(&target.draft);
-        target.draft.mix[0].1 = "7".into();
+        target.draft.set_field_text("mix.put", "7");
         for (text, expected) in [
             ("a:1, b:1", "etcd n1=a:1 n2=b:1"),
             ("a:1, b:12", "GET / n1=a:1 n2=b:12"),
@@ -608,7 +622,7 @@ pub(crate) mod tests {
             target.apply_text(text, &[], RequestOrder::Ignored).unwrap();
             assert_eq!(describe(&target), expected);
         }
-        assert_eq!(target.draft.mix[0].1, "7");
+        assert_eq!(target.draft.field_text("mix.put"), "7");
     }
 
     #[test]
@@ -629,11 +643,28 @@ pub(crate) mod tests {
     fn the_name_follows_the_settings_until_the_user_types_one() {
         let mut target = target_with("a:1, b:1");
         target.choose_protocol("etcd", "a:1, b:1");
-        assert_eq!(target.draft.name, "50 clients, sticky, 2 nodes");
-        for (field, text) in [("name", "50 clients, sticky, 2 nodes"), ("load.entities", "4")] {
-            edit_draft_updating_name(&mut target.draft, |draft| draft.set_field_text(field, text));
+        assert_eq!(target.draft.field_text("name"), "50 clients, sticky, 2 nodes");
+        for (field, text) in [("name", "50 clients, sticky, 2 nodes"), ("load.clients", "4")] {
+            target.draft.set_field_text(field, text);
         }
-        assert_eq!(target.draft.name, "50 clients, sticky, 2 nodes");
+        assert_eq!(target.draft.field_text("name"), "50 clients, sticky, 2 nodes");
+    }
+
+    #[test]
+    fn remaining_nodes_keep_their_names_wherever_they_are_in_the_list() {
+        let mut target = target_with("a:1, b:1");
+        target.apply_text("c:1, a:1, b:1", &[], RequestOrder::Ignored).unwrap();
+        assert_eq!(describe(&target), "GET / n3=c:1 n1=a:1 n2=b:1");
+    }
+
+    #[test]
+    fn requests_get_the_load_of_a_url_and_only_the_typed_settings() {
+        let mut target = target_with("127.0.0.1:7101");
+        target.draft.set_field_text("load.clients", "3");
+        target.apply_text("a:1/x", &[], RequestOrder::Ignored).unwrap();
+        let plan = target.draft.to_plan().unwrap();
+        assert_eq!((plan.load.clients, plan.load.total_duration().as_secs()), (3, 10.0));
+        assert_eq!((plan.load.model.think_time(), plan.subscribers), Default::default());
     }
 
     #[test]
@@ -662,12 +693,12 @@ pub(crate) mod tests {
     #[test]
     fn a_list_stays_at_another_address_and_returns_with_its_menu_item() {
         let mut target = target_with("curl -d x a:1/items -H 'X-Api-Key: s3cret'");
-        assert!(!target.draft.custom.contains("s3cret"));
-        target.draft.trusted_origins = "http://trusted:1".into();
+        assert!(!target.draft.document().to_yaml().contains("s3cret"));
+        target.draft.set_field_text("cluster.trusted_origins", "http://trusted:1");
         target.choice = ProtocolChoice::from_draft(&target.draft);
         target.apply_text("b:1", &[], RequestOrder::Ignored).unwrap();
         assert_eq!(
-            (describe(&target), &*target.draft.trusted_origins),
+            (describe(&target), &*target.draft.field_text("cluster.trusted_origins")),
             ("POST /items n1=b:1".into(), "")
         );
         target.choose_protocol(CUSTOM_PROTOCOL, "");

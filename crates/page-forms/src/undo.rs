@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The session storage has all steps, and each may have a plan of several hundred kilobytes.
-const MAX_STEPS: usize = 10;
+const MAX_STEPS: usize = 100;
+/// Each step may have a plan of several hundred kilobytes.
+const MAX_STORED_STEPS: usize = 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Direction {
@@ -23,14 +24,14 @@ pub struct UndoHistory<T> {
     /// The latest step is the last.
     undo: Vec<Step<T>>,
     redo: Vec<Step<T>>,
-    /// Whether the user is still typing the change of the latest step.
-    #[serde(default)]
-    is_step_open: bool,
+    /// The field in which the user is still typing the change of the latest step.
+    #[serde(skip)]
+    open_field: Option<String>,
 }
 
 impl<T> Default for UndoHistory<T> {
     fn default() -> Self {
-        UndoHistory { undo: Vec::new(), redo: Vec::new(), is_step_open: false }
+        UndoHistory { undo: Vec::new(), redo: Vec::new(), open_field: None }
     }
 }
 
@@ -44,17 +45,29 @@ impl<T: PartialEq> UndoHistory<T> {
         self.undo.drain(..self.undo.len().saturating_sub(MAX_STEPS));
     }
 
-    /// Further changes belong to the latest step, until [`UndoHistory::end_step`] or another step.
-    pub fn keep_step_open(&mut self) {
-        self.is_step_open = true;
+    /// Further changes in this field belong to the latest step, until [`UndoHistory::end_step`] or
+    /// another step.
+    pub fn keep_step_open(&mut self, field: &str) {
+        self.open_field = Some(field.into());
     }
 
-    pub fn is_step_open(&self) -> bool {
-        self.is_step_open
+    pub fn open_field(&self) -> Option<&str> {
+        self.open_field.as_deref()
     }
 
     pub fn end_step(&mut self) {
-        self.is_step_open = false;
+        self.open_field = None;
+    }
+
+    /// The steps that survive a reload, with contents as they may be stored.
+    #[must_use]
+    pub fn for_storage(&self, convert: impl Fn(&T) -> T) -> UndoHistory<T> {
+        let latest = |steps: &[Step<T>]| {
+            let kept = steps[steps.len().saturating_sub(MAX_STORED_STEPS)..].iter();
+            kept.map(|it| Step { action: it.action.clone(), contents: convert(&it.contents) })
+                .collect()
+        };
+        UndoHistory { undo: latest(&self.undo), redo: latest(&self.redo), open_field: None }
     }
 
     /// The action that a step in this direction undoes or repeats.

@@ -112,10 +112,14 @@ impl RunInputs {
         settings: T,
         api_key: Option<&str>,
     ) -> T {
+        without_supplied_secrets(settings, &self.credentials(api_key))
+    }
+
+    /// The secret headers, the API key and its password.
+    pub fn credentials(&self, api_key: Option<&str>) -> Vec<String> {
         let password = api_key.and_then(|key| Some(key.split_once(':')?.1));
         let headers = self.secret_headers.0.iter().map(|(_, value)| value.as_str());
-        let credentials = headers.chain(api_key).chain(password).map(String::from);
-        without_supplied_secrets(settings, &Vec::from_iter(credentials))
+        headers.chain(api_key).chain(password).map(String::from).collect()
     }
 
     pub fn is_of_part(&self) -> bool {

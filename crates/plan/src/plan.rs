@@ -1,6 +1,9 @@
 //! The plan, which describes what to run: its types, file format, form draft, presets and link
 //! encoding.
 //!
+//! A plan is compiled in one direction: a [`PlanDocument`] as the user wrote it expands to a
+//! [`PlanFile`](serialization::PlanFile), which is validated to a [`Plan`].
+//!
 //! A `Plan` is always valid. Every constructor goes through [`validate_plan`], which reports all
 //! problems at once. Secrets (API keys) are not part of a plan.
 
@@ -29,7 +32,7 @@ pub mod split;
 pub mod stages;
 pub mod threshold;
 mod validate;
-pub mod written_yaml;
+mod written_yaml;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -42,16 +45,15 @@ use crate::protocol::{Login, Protocol, ThinkTime};
 pub use self::address_list::parse_address_list;
 pub use self::base_url::BaseUrl;
 pub use self::chaos::ChaosRule;
-pub use self::draft::{
-    KEY_PER_CLIENT_FIELD, NativeFaults, NodeDraft, PlanDraft, sim_cluster_to_json,
-};
+pub use self::draft::{KEY_PER_CLIENT_FIELD, NativeFaults, PlanDraft};
 pub use self::fields::{
     CLOSED_MODEL, FieldRange, FieldUnit, OPEN_MODEL, PlanField, PlanFieldKind, ROUTING_FIELDS,
     SECTION_KEYS, SECTION_LOAD, SECTION_LOAD_MODEL, field_range, fields_in_section,
     find_plan_field,
 };
 pub use self::file::{
-    DataFileEntry, FlowLoadEntry, KeyDistribution, KeyValueConfig, PlanSwitches, RowOrder,
+    DataFileEntry, FlowLoadEntry, KeyDistribution, KeyValueConfig, NodeEntry, PlanSwitches,
+    RowOrder,
 };
 pub use self::flow_load::{FlowLoad, Population};
 pub use self::link::{decode_plan_link, encode_plan_link};
@@ -62,6 +64,8 @@ pub use self::presets::{
 };
 pub use self::problem::ValidationProblem;
 pub use self::routing::{Routing, Target};
+pub use self::serialization::document::{PlanDocument, set_value_at_path};
+pub use self::serialization::plan_source::PlanSource;
 pub use self::sim::{
     DistributionShape, FollowerReadMode, FollowerWriteMode, SIM_PRESETS, STALLING_FOLLOWER_PRESET,
     ServiceTime, ServiceTimeDrift, SimCluster, SimEventDelivery, SimNode, SimNodeLink, SimOutage,
@@ -102,6 +106,7 @@ pub struct Plan {
     pub thresholds: Vec<Threshold>,
     /// Actions during the load: `at 60s: pause leader for 5s`.
     pub chaos: Vec<ChaosRule>,
+    pub source: PlanSource,
 }
 
 impl Plan {
@@ -413,7 +418,8 @@ mod tests {
             ("fwit plan".into(), "What a load test runs.".into());
         schema["properties"]["$schema"] = json!({ "type": "string" });
         for field in scalar_fields() {
-            let (object, name) = field.path.rsplit_once('.').unwrap_or(("", &field.path));
+            let path = super::spellings::saved_path(&field.path);
+            let (object, name) = path.rsplit_once('.').unwrap_or(("", &path));
             let property = object_at(&mut schema, object)["properties"].get_mut(name).unwrap();
             property["description"] = field.description.into();
             match field.kind {
@@ -491,9 +497,7 @@ mod tests {
         copy.as_object_mut().unwrap().shift_remove("default");
         match conversion {
             Conversion::Negation => {
-                copy["description"] =
-                    "A client that was redirected to the leader sends its later requests there."
-                        .into();
+                property["description"] = format!("The opposite of `{written}`.").into();
             }
             Conversion::Milliseconds => (copy["minimum"], copy["maximum"]) = (0.into(), 0.into()),
             _ => {}

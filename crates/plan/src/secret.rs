@@ -17,13 +17,14 @@ mod redactor;
 pub use self::api_key::invalid_api_key_message;
 pub use self::foreign::{Foreign, ForeignHeaders, ForeignText};
 pub use self::gateway_tokens::{GATEWAY_TOKEN_PREFIX, GatewayTokens, without_gateway_tokens};
+pub(crate) use self::literals::redact_with_supplied;
 pub use self::literals::{
     LiteralSecret, redact_header, redact_path, redact_plan_secrets, redact_secrets_in_json_text,
     redact_setting, without_secrets, without_supplied_secrets,
 };
 pub use self::mask::{SecretMask, quotable_parts};
-pub(crate) use self::mask_style::is_marked_mask;
 pub use self::mask_style::{HEADER_MASK, fingerprint, mask_if_random};
+pub(crate) use self::mask_style::{is_marked_mask, is_mask};
 pub use self::missing::{
     MissingSecret, describe_missing_secrets, find_missing_secrets, with_secrets,
 };

@@ -43,6 +43,8 @@ use crate::{request, source_comparison};
 
 pub(crate) use self::links::link_values;
 
+/// Browsers may leave the cookies out of a recording.
+const UNUSED_LOGIN_NOTE: &str = "No step uses a token or a cookie of the login. Capture its token, or add “cookies: true” if it sets a cookie.";
 const UNKNOWN_RESPONSES_NOTE: &str = "Commands don't show what a success looks like, and many sites refuse a form with status 200. Give each form an “expect”, such as {status: 302}.";
 
 pub(crate) fn build_flow(
@@ -107,6 +109,9 @@ pub(crate) fn build_flow(
                 .any(|raw| raw.response.is_none() && raw.body.is_some())
                 .then(|| UNKNOWN_RESPONSES_NOTE.into()),
         );
+    }
+    if login.as_ref().is_some_and(|login| !login.yields_token) && !has_jar {
+        notes.push(UNUSED_LOGIN_NOTE.into());
     }
     if let Some(login) = &login {
         // Its variables have become credentials instead.
@@ -219,10 +224,7 @@ fn share_one_key(requests: &mut [ImportedRequest]) {
 
 /// Whether the steps need cookies, and get them from their own responses.
 fn needs_cookie_jar(requests: &[ImportedRequest], login: Option<&Login>) -> bool {
-    // Browsers may leave the cookies out of a recording.
-    if login.is_some_and(|login| !login.yields_token)
-        || requests.iter().any(|request| request.uses_cookie_jar)
-    {
+    if requests.iter().any(|request| request.uses_cookie_jar) {
         return true;
     }
     let responses = requests.iter().filter_map(|request| request.response.as_deref());
@@ -234,7 +236,10 @@ fn needs_cookie_jar(requests: &[ImportedRequest], login: Option<&Login>) -> bool
         .filter_map(|request| request.header("cookie"))
         .flat_map(|header| header.split(';'));
     let sent = BTreeSet::from_iter(pairs.filter_map(|pair| Some(pair.split_once('=')?.0.trim())));
-    !sent.is_disjoint(&received) && (login.is_some() || sent.is_subset(&received))
+    match login {
+        Some(login) if !login.yields_token => !sent.is_empty() || !received.is_empty(),
+        _ => !sent.is_disjoint(&received) && (login.is_some() || sent.is_subset(&received)),
+    }
 }
 
 /// A fixed secret becomes the run's key, which all requests send. So it can't share its header

@@ -54,6 +54,11 @@ impl ImportedProtocol {
         }
     }
 
+    /// A plan with these requests and no nodes. A flow is in the short form, if that loses nothing.
+    pub fn to_document(&self) -> fwit_plan::plan::PlanDocument {
+        crate::written_steps::write_requests(&self.file)
+    }
+
     /// The imported text without its credentials, and without the other secrets that the import
     /// has left out.
     pub fn mask_secrets(&self, text: &str) -> String {

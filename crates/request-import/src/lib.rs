@@ -41,6 +41,7 @@ mod shell;
 mod source_comparison;
 mod typed_url;
 mod urls;
+pub mod written_steps;
 
 use std::collections::{BTreeMap, BTreeSet};
 

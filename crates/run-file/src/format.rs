@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::plan::split::PartKind;
+use fwit_plan::plan::{Plan, PlanDocument, validate_plan};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{RequestOutcome, TimeSourceCounts};
 use fwit_stats::error_groups::ErrorSample;
@@ -81,6 +82,9 @@ pub struct RunFile {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sweep: Option<SweepMembership>,
     pub plan: PlanFile,
+    /// The plan as the user wrote it, without comments and secrets. If left out, it is the long form.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub plan_source: Option<PlanDocument>,
     /// What the run drew for its keys and generated values, or took from its plan. Absent for
     /// simulations and imports, and in older files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -243,6 +247,14 @@ impl Default for RunFile {
 }
 
 impl RunFile {
+    /// The plan that repeats it, compiled from its source. `None` for another tool's run, and if this
+    /// release can't run the plan.
+    pub fn to_plan(&self) -> Option<Plan> {
+        let written = self.plan_source.as_ref().and_then(|source| source.compile().ok());
+        let plan = written.or_else(|| validate_plan(&self.plan).ok())?;
+        self.source.is_none().then(|| Plan { name: self.plan.name.clone(), ..plan })
+    }
+
     /// See [`crate::flows::FlowStepResult::counts_each_try`].
     pub fn counts_each_try_of(&self, op: &str) -> bool {
         let mut steps = self.flows.iter().flat_map(|flow| &flow.steps);
@@ -263,6 +275,7 @@ impl RunFile {
             sweep: None,
             active_faults: Vec::new(),
             plan,
+            plan_source: None,
             value_seed: None,
             started_at: String::new(),
             finished_at: String::new(),

@@ -53,6 +53,8 @@ pub struct RunMetadata {
     pub environment: Vec<(String, String)>,
     pub test_id: Option<String>,
     pub sweep: Option<SweepMembership>,
+    /// Without its secrets.
+    pub plan_source: Option<fwit_plan::plan::PlanDocument>,
 }
 
 /// Reports on a run: its progress while it runs, its file when it has finished.
@@ -135,6 +137,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             faults: RunObserver::new(shared).fault_results(),
             test: metadata.test_id.clone().map(TestMembership::new),
             sweep: metadata.sweep.clone(),
+            plan_source: metadata.plan_source.clone(),
             started_at: metadata.started_at.clone(),
             finished_at: metadata.finished_at.clone(),
             ended,

@@ -121,10 +121,7 @@ fn an_experiment_runs_its_pairs_in_order_and_the_difference_is_found() {
         );
         // Common random numbers: both variants use the pair's seed.
         assert_eq!(variants[0].run.plan.seed, variants[1].run.plan.seed);
-        assert_ne!(
-            variants[0].run.plan.disable_leader_stickiness,
-            variants[1].run.plan.disable_leader_stickiness
-        );
+        assert_ne!(variants[0].run.plan.sticky, variants[1].run.plan.sticky);
         assert_eq!(variants[0].leader, [Some("n1".to_string()), Some("n1".to_string())]);
         assert!((variants[0].run.window.measured_s - 3.0).abs() < 1e-6);
     }

@@ -70,6 +70,8 @@ impl RunTask {
         let clock = host.clock();
         let result_plan =
             self.inputs.mask_secrets_in(to_plan_file(&self.plan), self.start.api_key.as_deref());
+        let credentials = self.inputs.credentials(self.start.api_key.as_deref());
+        let plan_source = self.plan.source_for_result(&credentials);
         let (run, start) = self.into_live_run(transport.clone(), clock.clone(), handle);
         run.set_calibration(start.calibration);
         run.set_earliest_start(start.begin_at_ms.map(|at| {
@@ -84,6 +86,7 @@ impl RunTask {
                 finished_at: String::new(),
                 test_id: start.test_id,
                 sweep: start.sweep_membership,
+                plan_source,
             },
             result_plan.clone(),
             clock.now(),

@@ -70,6 +70,7 @@ impl RunTask {
             environment,
             test_id: start.test_id,
             sweep: start.sweep_membership,
+            plan_source: run.shared.plan.source_for_result(&[]),
         };
         Ok(RunReporter::new(&run).to_run_file(ended, &metadata))
     }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use fwit_analysis::experiment::Experiment;
 use fwit_plan::data::{SharedDraw, SuppliedFile};
-use fwit_plan::plan::{Plan, serialization};
+use fwit_plan::plan::Plan;
 use serde_json::{Value, json};
 
 use crate::settings::BrowserSettings;
@@ -50,7 +50,7 @@ impl<'a> JobRequest<'a> {
         options["draw"] = json!(draw);
         JobRequest {
             kind: JobKind::Run,
-            file_json: serialization::plan_to_json(plan),
+            file_json: plan.to_source_json(),
             options,
             data_files: &settings.data_files,
             cleanup_time: cleanup_allowance(plan),

@@ -136,9 +136,9 @@ define_queries! {
         is_native: bool,
         purpose: TextPurpose,
     } -> String;
-    /// Write a `PlanDraft` as YAML.
+    /// Write a `PlanDocument` as YAML.
     WriteYaml {
-        draft_json: String,
+        document_json: String,
     } -> String;
     /// Write a plan as a k6 script. The reply also has what the script leaves out.
     ExportK6Script {

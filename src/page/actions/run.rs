@@ -9,7 +9,7 @@ use fwit_analysis::run::view::RunEndReason;
 use fwit_analysis::sweep::{SweepProgress, SweepRun, in_typed_order, sweep_membership};
 use fwit_page_forms::load::{LoadDraft, PlannedLoad};
 use fwit_page_forms::target::is_local_cluster;
-use fwit_plan::plan::serialization::{parse_plan, plan_to_json};
+use fwit_plan::plan::serialization::parse_plan;
 use fwit_plan::plan::{Plan, PlanDraft};
 use fwit_plan::secret::{invalid_api_key_message, with_secrets};
 use fwit_view_model::comparison::compared_runs::ComparedRuns;
@@ -531,8 +531,21 @@ impl PageActions {
         );
     }
 
-    /// Opens the form with a load that follows up these runs.
-    pub fn edit_follow_up(self, runs: &[Arc<OpenedRun>], plan: &Plan, load: LoadDraft) {
+    /// Offers a load that follows up these runs, and leaves the form as it is. Only the plan of a file
+    /// or a link opens there first.
+    pub fn run_follow_up(self, runs: &[Arc<OpenedRun>], plan: &Plan, load: LoadDraft) {
+        if !runs.iter().all(|run| own_runs::contains(&run.view.file)) {
+            return self.edit_follow_up(runs, plan, load);
+        }
+        let order_seed = js_sys::Math::random().to_bits();
+        let planned = load.plan_load(&PlanDraft::from_plan(plan), plan.clone(), order_seed);
+        if let Some(load) = self.notices.ok_or_show_error(planned) {
+            let test_id = self.test_id_of_last(runs);
+            self.offer_rerun(runs, Rerun { load, test_id, earlier: Vec::new() });
+        }
+    }
+
+    fn edit_follow_up(self, runs: &[Arc<OpenedRun>], plan: &Plan, load: LoadDraft) {
         self.edit_and_compare(Vec::new(), plan, self.test_id_of_last(runs));
         self.plan_form.load.set(load);
     }
@@ -777,7 +790,7 @@ impl RunningSweep {
     fn queue_for_native_engine(&mut self) -> Vec<QueuedRun> {
         let queue = |run: &SweepRun| QueuedRun {
             id: new_run_id(),
-            plan_json: plan_to_json(&run.plan),
+            plan_json: run.plan.to_source_json(),
             combination: run.combination,
             settings: run.settings.clone(),
         };

@@ -1,22 +1,17 @@
-//! Asks for the secrets that the plans of a result or a link lack, before their load starts.
+//! Asks for the secrets that the plans of a result, a link or a reloaded form lack, before their load starts.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use fwit_plan::plan::serialization::to_plan_file;
-use fwit_plan::plan::{Plan, validate_plan};
-use fwit_plan::secret::{MissingSecret, find_missing_secrets, with_secrets};
+use fwit_page_forms::supplied_secrets::{NeededSecrets, Secrets};
+use fwit_plan::plan::Plan;
 use leptos::prelude::*;
 
 use super::PageActions;
 
-type Secrets = BTreeMap<MissingSecret, String>;
 type StartWithSecrets = dyn Fn(&Secrets) -> Result<(), String> + Send + Sync;
 
 pub struct SecretsRequest {
-    pub missing: Vec<MissingSecret>,
-    /// Where the secrets will be sent.
-    pub origins: BTreeSet<String>,
+    pub needed: NeededSecrets,
     pub start: Box<StartWithSecrets>,
 }
 
@@ -36,21 +31,18 @@ impl PageActions {
         plans: &[&Plan],
         start: impl Fn(&Secrets) -> Result<(), String> + Send + Sync + 'static,
     ) -> bool {
-        let protocols = plans.iter().map(|plan| plan.cluster.protocol.source_file());
-        let missing = find_missing_secrets(&Vec::from_iter(protocols));
-        if missing.is_empty() {
+        let needed = NeededSecrets::find(plans);
+        if needed.missing.is_empty() {
             return false;
         }
-        let urls = plans.iter().flat_map(|plan| plan.cluster.allowed_api_key_origins());
-        let origins = urls.map(|url| url.origin()).collect();
-        let request = SecretsRequest { missing, origins, start: Box::new(start) };
+        let request = SecretsRequest { needed, start: Box::new(start) };
         self.secrets_request.set(Some(Arc::new(request)));
         true
     }
 }
 
 pub(super) fn plan_with_secrets(plan: &Plan, secrets: &Secrets) -> Result<Plan, String> {
-    validate_plan(&with_secrets(&to_plan_file(plan), secrets)?).map_err(|_| INVALID_SECRET.into())
+    plan.with_secrets(secrets).ok_or_else(|| INVALID_SECRET.into())
 }
 
 /// The problems themselves may quote the secret.

@@ -38,7 +38,7 @@ fn with_picked_files(mut experiment: Experiment, form_draft: &PlanDraft) -> Expe
     let of_variants = experiment.variants.iter_mut().map(|variant| &mut variant.plan.data);
     for data in of_variants.chain([&mut experiment.file.base.data]) {
         for (name, entry) in data {
-            if let Some(picked) = form_draft.data.get(name) {
+            if let Some(picked) = form_draft.file().data.get(name) {
                 entry.clone_from(picked);
             }
         }
@@ -69,7 +69,8 @@ pub(super) fn ExperimentSetup(shows_text: bool, on_start: Callback<()>) -> impl 
             |draft: &PlanDraft| expects_key(draft) || form.node_statuses.read().asks_for_key(draft);
         before == Some(&true) || drafts.read().iter().any(is_asked)
     });
-    let has_data = Memo::new(move |_| drafts.read().iter().any(|draft| !draft.data.is_empty()));
+    let has_data =
+        Memo::new(move |_| drafts.read().iter().any(|draft| !draft.file().data.is_empty()));
     let start = move |event: leptos::ev::SubmitEvent| {
         event.prevent_default();
         let Ok(experiment) = experiment.get_untracked() else {

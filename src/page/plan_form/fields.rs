@@ -1,6 +1,7 @@
 //! The plan form's fields for the load and the other settings.
 
-use fwit_page_forms::applicable_fields::is_field_applicable;
+use fwit_page_forms::applicable_fields::applicable_fields;
+use fwit_page_forms::changed_settings::{ChangedSetting, list_changed_settings};
 use fwit_page_forms::load::{DURATION_FIELD, LoadDraft, LoadKind, level_field};
 use fwit_plan::plan::{PlanDraft, PlanField, PlanFieldKind, fields_in_section};
 use fwit_view_model::page::plan_form::{control_id, input_mode};
@@ -24,14 +25,14 @@ const KINDS: [(LoadKind, &str); 3] = [
 pub fn LoadFields(form: PlanFormState) -> impl IntoView {
     let kind = Memo::new(move |_| form.load.read().kind);
     let select_kind = move |index: usize| {
-        form.load.write().select_kind(KINDS[index].0, &form.draft.read_untracked());
+        form.edit("the kind of load", |draft, load| load.select_kind(KINDS[index].0, draft));
     };
     let own_field = move |field: &'static str,
                           label: &'static str,
                           unit,
                           text: fn(&mut LoadDraft) -> &mut String| {
         let value = Signal::derive(move || text(&mut form.load.get()).clone());
-        view! { <TextField form field label unit value set=move |new: String| *text(&mut form.load.write()) = new /> }
+        view! { <TextField form field label unit value set=move |new: String| form.type_in_field(field, |_, load| *text(load) = new) /> }
     };
     let capacity_fields = move || {
         (
@@ -43,17 +44,19 @@ pub fn LoadFields(form: PlanFormState) -> impl IntoView {
     let level = move || {
         let (label, unit) = if is_open.get() { ("Rate", "/s") } else { ("Clients", "") };
         let value = Signal::derive(move || form.load.read().level_text(&form.draft.read()));
+        let field = form.draft.with_untracked(level_field);
         let set = move |text: String| {
-            form.edit_draft(|draft| form.load.write().enter_level(draft, &text));
+            form.type_in_field(field, |draft, load| load.enter_level(draft, &text));
         };
-        view! { <TextField form field=form.draft.with_untracked(level_field) label unit value set /> }
+        view! { <TextField form field label unit value set /> }
     };
     // They take the place of the size and the duration. Their field is under More settings.
-    let stages = Memo::new(move |_| form.draft.read().stages.trim().to_owned());
+    let stages = Memo::new(move |_| form.draft.read().field_text("load.stages").trim().to_owned());
     let stages_in_use = move || {
         let remove = move || {
-            form.remember_for_undo("the removal of the stages");
-            form.edit_draft(|draft| draft.stages.clear());
+            form.edit("the removal of the stages", |draft, _| {
+                draft.set_field_text("load.stages", "")
+            });
             focus::focus_when_rendered(&control_id(DURATION_FIELD));
         };
         view! {
@@ -78,20 +81,28 @@ pub fn LoadFields(form: PlanFormState) -> impl IntoView {
             <Show when=move || kind.get() != LoadKind::Capacity fallback=capacity_fields>
                 <Show when=move || stages.read().is_empty() fallback=stages_in_use>
                     {level}
-                    <TextField
-                        form
-                        field=DURATION_FIELD
-                        label="Duration"
-                        unit="s"
-                        value=Signal::derive(move || form.draft.read().field_text(DURATION_FIELD).unwrap_or_default())
-                        set=move |text: String| form.edit_draft(|draft| draft.set_field_text(DURATION_FIELD, text))
-                    />
+                    <PlanTextField form path=DURATION_FIELD label="Duration" unit="s" />
                 </Show>
             </Show>
             {move || (kind.get() == LoadKind::Sweep).then(|| own_field("repeats", "Repeats", "", |load| &mut load.repeats))}
             <RoutingControl form kind />
             <EngineSwitch form />
         </div>
+    }
+}
+
+/// Names the settings under More settings that differ from a new test's. A click leads to the field.
+#[component]
+pub fn ChangedSettings(form: PlanFormState) -> impl IntoView {
+    let changed = Memo::new(move |_| list_changed_settings(&form.draft.read(), &form.load.read()));
+    let item = |ChangedSetting { path, text }| {
+        let open = move |_| focus::reveal_and_focus(&control_id(path));
+        view! { <li><button type="button" class="button-link" on:click=open>{text}</button></li> }
+    };
+    view! {
+        <ul class="changed-settings" aria-label="Other settings" hidden=move || changed.read().is_empty()>
+            {move || changed.get().into_iter().map(item).collect_view()}
+        </ul>
     }
 }
 
@@ -103,11 +114,10 @@ pub(super) fn render_section_fields(form: PlanFormState, section: &'static str) 
         let has_problem = |path: &str| {
             form.validation.problems.read().iter().any(|problem| problem.field == path)
         };
+        let is_applicable = applicable_fields(&draft);
         Vec::from_iter(
             fields_in_section(section, draft.load_model())
-                .filter(|field| {
-                    is_field_applicable(&draft, &field.path) || has_problem(&field.path)
-                })
+                .filter(|field| is_applicable(&field.path) || has_problem(&field.path))
                 .filter(|field| field.path != "name" || !form.has_list())
                 .filter(|field| !load.shows_first(&draft, field)),
         )
@@ -127,12 +137,13 @@ pub(super) fn render_section_fields(form: PlanFormState, section: &'static str) 
 /// Renders a drop-down or a text field, depending on the field's kind.
 fn render_field_control(form: PlanFormState, field: &'static PlanField) -> AnyView {
     let (path, label) = (&*field.path, &*field.label);
-    let value = Signal::derive(move || form.draft.read().field_text(path).unwrap_or_default());
-    let set = move |text: String| form.edit_draft(|draft| draft.set_field_text(path, text));
+    let value = Signal::derive(move || form.draft.read().field_text(path));
+    let set =
+        move |text: String| form.edit("the choice", |draft, _| draft.set_field_text(path, text));
     let hint = if field.kind == PlanFieldKind::Text { "" } else { field.description };
     match field.kind {
         PlanFieldKind::Choice(options) => view! { <SelectField field=path label options value set /> }.into_any(),
-        kind => view! { <TextField form field=path label unit=field.unit_symbol() hint keyboard=input_mode(kind) value set /> }.into_any(),
+        kind => view! { <PlanTextField form path label unit=field.unit_symbol() hint keyboard=input_mode(kind) /> }.into_any(),
     }
 }
 
@@ -143,11 +154,32 @@ fn render_toggle_field(form: PlanFormState, field: &'static PlanField) -> impl I
             id=control_id(path)
             label=&*field.label
             on=Signal::derive(move || form.draft.with(|d| d.is_switch_on(path)))
-            set=move |on: bool| form.edit_draft(|d| d.set_field_text(path, on.to_string()))
+            set=move |on: bool| form.edit("the switch", |draft, _| draft.set_field_text(path, on.to_string()))
         >
             {field.description}
         </ToggleField>
     }
+}
+
+/// The text of a field of the plan, and what changes it.
+fn bind_field(form: PlanFormState, path: &str) -> (Signal<String>, Callback<String>) {
+    let path = StoredValue::new(path.to_owned());
+    let value = Signal::derive(move || form.draft.read().field_text(&path.read_value()));
+    (value, Callback::new(move |text| form.type_field_text(&path.get_value(), text)))
+}
+
+/// A [`TextField`] for the field of the plan at `path`.
+#[component]
+pub fn PlanTextField(
+    form: PlanFormState,
+    #[prop(into)] path: String,
+    #[prop(into)] label: String,
+    #[prop(optional)] unit: &'static str,
+    #[prop(optional)] hint: &'static str,
+    #[prop(default = "text")] keyboard: &'static str,
+) -> impl IntoView {
+    let (value, set) = bind_field(form, &path);
+    view! { <TextField form field=path label unit hint keyboard value set /> }
 }
 
 /// A field's DOM id and validation messages.
@@ -282,16 +314,23 @@ fn SelectField(
     }
 }
 
-/// A multi-line text field.
+/// A multi-line text field for the field of the plan at `path`.
 #[component]
-pub fn TextAreaField(
-    #[prop(into)] form: FormValidation,
-    #[prop(into)] field: Signal<String>,
+pub fn PlanTextArea(
+    form: PlanFormState,
+    #[prop(into)] path: String,
     #[prop(into)] label: String,
-    #[prop(into)] value: Signal<String>,
-    #[prop(into)] set: Callback<String>,
     #[prop(optional)] hint: &'static str,
+    /// Called before every change.
+    #[prop(optional, into)]
+    on_edit: Option<Callback<()>>,
 ) -> impl IntoView {
+    let (value, set_text) = bind_field(form, &path);
+    let set = move |text| {
+        on_edit.iter().for_each(|callback| callback.run(()));
+        set_text.run(text);
+    };
+    let (form, field) = (form.validation, Signal::stored(path));
     let parts = FieldIdAndErrors::new(form, field);
     let has_hint = !hint.is_empty();
     view! {
@@ -305,7 +344,7 @@ pub fn TextAreaField(
                 aria-invalid=move || parts.aria_invalid()
                 aria-describedby=move || parts.aria_described_by(has_hint)
                 prop:value=move || value.get()
-                on:input:target=move |event| set.run(event.target().value())
+                on:input:target=move |event| set(event.target().value())
                 on:change=move |_| mark_field_touched(form, field)
             />
             {has_hint.then(|| render_field_hint(parts, hint))}

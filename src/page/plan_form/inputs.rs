@@ -1,7 +1,7 @@
 //! The form's inputs that a plan never contains: the API key and data files.
 
 use fwit_page_forms::credentials::{
-    Credentials, SINGLE_USER_FILE, SingleUser, accepts_single_user, expects_key,
+    Credentials, SINGLE_USER_FILE, SingleUser, accepts_single_user, describe_receivers, expects_key,
 };
 use fwit_plan::plan::{BaseUrl, DataFileEntry, PlanDraft, RowOrder};
 use fwit_plan::protocol::{Login, LoginCredentials, Protocol};
@@ -68,7 +68,7 @@ pub fn ApiKeyField(drafts: Signal<Vec<PlanDraft>>) -> impl IntoView {
                 prop:value=key
                 on:input:target=move |event| credentials.set(Credentials::new(event.target().value(), &drafts.get_untracked()))
             />
-            <p class="hint" id="f-api-key-hint">"Kept in memory, never saved, and sent only to these hosts."</p>
+            <p class="hint" id="f-api-key-hint">{move || format!("Kept in memory, never saved, and sent only to {}.", describe_receivers(&drafts.read()))}</p>
             <div class="problems" role="alert">
                 {move || problem.get().map(|problem| view! { <p>{format!("It {problem}.")}</p> })}
             </div>
@@ -155,17 +155,29 @@ const ROW_ORDERS: [(RowOrder, &str); 4] = [
 fn DataFileField(draft: RwSignal<PlanDraft>, name: String) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
     let name = StoredValue::new(name);
-    let entry =
-        Memo::new(move |_| draft.read().data.get(&name.get_value()).cloned().unwrap_or_default());
+    let entry = Memo::new(move |_| {
+        draft.read().file().data.get(&name.get_value()).cloned().unwrap_or_default()
+    });
     let asks_for_user = Memo::new(move |_| {
         accepts_single_user(&draft.read(), &name.get_value())
             && !engine.inputs.read().has_file(&name.get_value(), &entry.read())
     });
     let error = RwSignal::new(None::<String>);
+    let form = expect_context::<PlanFormState>();
+    // A rerun's dialog has a draft of its own.
+    let set_entry = move |name: &str, entry: DataFileEntry| {
+        let change = |draft: &mut PlanDraft| draft.set(&format!("data.{name}"), entry);
+        if draft == form.draft {
+            form.edit("the data file", |it, _| change(it))
+        } else {
+            draft.update(change)
+        }
+    };
     let on_picked = move |files: Vec<InputFile>| {
         let Some(file) = files.into_iter().next() else { return };
         let name = name.get_value();
-        let protocol_json = draft.read_untracked().custom.clone();
+        let protocol_json =
+            fwit_plan::json::to_compact_string(&draft.read_untracked().protocol_file());
         leptos::task::spawn_local(async move {
             let file = match read_data_file(&name, &file).await {
                 Ok(file) => file,
@@ -174,10 +186,12 @@ fn DataFileField(draft: RwSignal<PlanDraft>, name: String) -> impl IntoView {
             engine.add_data_file(protocol_json, file, move |result| {
                 error.try_set(result.as_ref().err().cloned());
                 if let Ok(described) = result {
-                    draft.update(|draft| {
-                        let entry = draft.data.entry(name).or_default();
-                        *entry = DataFileEntry { order: entry.order, ..described };
-                    });
+                    let order =
+                        draft.try_with_untracked(|it| Some(it.file().data.get(&name)?.order));
+                    set_entry(
+                        &name,
+                        DataFileEntry { order: order.flatten().unwrap_or_default(), ..described },
+                    );
                 }
             });
         });
@@ -205,7 +219,7 @@ fn DataFileField(draft: RwSignal<PlanDraft>, name: String) -> impl IntoView {
             .find(|(_, other)| *other == label)
             .map(|(order, _)| order)
             .unwrap_or_default();
-        draft.update(|draft| draft.data.entry(name.get_value()).or_default().order = order);
+        set_entry(&name.get_value(), DataFileEntry { order, ..entry.get_untracked() });
     };
     view! {
         {move || asks_for_user.get().then(|| render_single_user(draft, engine))}
@@ -239,7 +253,7 @@ fn render_single_user(draft: RwSignal<PlanDraft>, engine: EngineClient) -> AnyVi
         <div class="row single-user">
             {field("f-user", "User", "text", |user| &mut user.name)}
             {field("f-password", "Password", "password", |user| &mut user.password)}
-            <p class="hint">"All clients log in as this user. Kept in memory, and sent only to these hosts."</p>
+            <p class="hint">{move || format!("All clients log in as this user. Kept in memory, and sent only to {}.", describe_receivers(&[draft.get()]))}</p>
         </div>
     }.into_any()
 }

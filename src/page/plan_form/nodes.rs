@@ -10,15 +10,15 @@ use fwit_engine::diagnostics::connection_check::{
 };
 use fwit_page_forms::extra_addresses::{
     AddressSearchTrigger, LoopbackAliasKind, add_loopback_addresses, address_count_to_add,
-    can_add_loopback_addresses, describe_address_search,
+    can_add_loopback_addresses, describe_address_search, describe_connection_shortage,
 };
 use fwit_page_forms::node_list::NodeProbeState;
-use fwit_page_forms::protocol::{custom_protocol_json_from_built_in, describe_protocol};
+use fwit_page_forms::protocol::{copy_built_in_protocol, describe_protocol};
 use fwit_page_forms::reachability::{
     BrowserPermissionState, IpAddressSpace, ReachabilityReport, predict_browser_reachability,
     safari_loopback_warning,
 };
-use fwit_plan::plan::{BaseUrl, NodeConfig, NodeDraft, PlanDraft, serialization};
+use fwit_plan::plan::{BaseUrl, NodeConfig, NodeEntry, PlanDraft, serialization};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_quantities::units::Micros;
 use fwit_worker_protocol::IdentifyNode;
@@ -27,7 +27,7 @@ use gloo_timers::future::TimeoutFuture;
 use leptos::leptos_dom::helpers::TimeoutHandle;
 use leptos::prelude::*;
 
-use super::fields::{TextAreaField, TextField};
+use super::fields::{PlanTextArea, PlanTextField};
 use crate::page::components::{Badge, BadgeTone, Icon, IconName, ManualLink, render_button};
 
 use super::{ApiKeyField, own_drafts};
@@ -48,8 +48,8 @@ pub fn ConnectionCheckReport() -> impl IntoView {
             .with_untracked(|d| d.resolve_protocol().is_none_or(|d| d.supports_leader_discovery()))
     };
     let check_inputs = Memo::new(move |_| {
-        let urls = |d: &PlanDraft| d.nodes.iter().map(|n| n.url.clone()).collect::<Vec<_>>();
-        form.draft.with(|d| (d.protocol.clone(), urls(d)))
+        let urls = |d: &PlanDraft| d.nodes().iter().map(|n| n.url.clone()).collect::<Vec<_>>();
+        form.draft.with(|d| (d.protocol().to_owned(), urls(d)))
     });
     Effect::new(move |before: Option<(String, Vec<String>)>| {
         let now = check_inputs.get();
@@ -229,18 +229,13 @@ impl CheckFindings {
 /// The settings of the nodes and their protocol, under More settings.
 #[component]
 pub fn NodeSettings(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoView {
-    let text = move |get: fn(&PlanDraft) -> &String| {
-        Signal::derive(move || get(&form.draft.read()).clone())
-    };
     let is_simulated = Memo::new(move |_| form.draft.with(PlanDraft::is_simulated));
     let simulation = move || {
         view! {
-            <TextAreaField
+            <PlanTextArea
                 form
-                field="cluster.sim"
+                path="cluster.sim"
                 label="Parameters, JSON"
-                value=text(|draft| &draft.sim)
-                set=move |text: String| form.edit_draft(|draft| draft.sim = text)
                 hint="Times are in ms."
             />
             <p class="hint"><ManualLink page="simulation.html" text="What each parameter does" /></p>
@@ -253,24 +248,22 @@ pub fn NodeSettings(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl I
                 <Show when=move || !asks_for_key.get()><ApiKeyField drafts=own_drafts(form) /></Show>
                 <details class="fold">
                     <summary>"Names and connections"</summary>
-                    <For each=move || 0..form.draft.read().nodes.len() key=|index| *index let:index>
+                    <For each=move || 0..form.draft.read().nodes().len() key=|index| *index let:index>
                         <NodeRow form index />
                     </For>
                     <Show when=move || !form.is_native()><div class="row"><ExtraAddressButtons form /></div></Show>
                     <ExtraAddressNotes form />
-                    <TextAreaField
+                    <PlanTextArea
                         form
-                        field="cluster.trusted_origins"
+                        path="cluster.trusted_origins"
                         label="Trusted origins, one per line"
-                        value=text(|draft| &draft.trusted_origins)
-                        set=move |text: String| form.edit_addresses(|draft| draft.trusted_origins = text)
                         hint="Where else a leader may be, such as http://10.0.0.9:7101. The API key goes there too."
                     />
                 </details>
-                <Show when=move || form.draft.read().protocol != CUSTOM_PROTOCOL>
+                <Show when=move || form.draft.read().protocol() != CUSTOM_PROTOCOL>
                     <details class="fold">
                         <summary>"Notes on this protocol"</summary>
-                        <p class="hint">{move || describe_protocol(&form.draft.read().protocol)}</p>
+                        <p class="hint">{move || describe_protocol(form.draft.read().protocol())}</p>
                         {render_button("button", "Edit a copy of its requests", move || edit_copy_of_protocol(form))}
                     </details>
                 </Show>
@@ -281,53 +274,44 @@ pub fn NodeSettings(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl I
 
 #[component]
 fn NodeRow(form: PlanFormState, index: usize) -> impl IntoView {
-    let node = Memo::new(move |_| form.draft.read().nodes.get(index).cloned().unwrap_or_default());
+    let node =
+        Memo::new(move |_| form.draft.read().nodes().get(index).cloned().unwrap_or_default());
     let path = move |part: &str| format!("cluster.nodes.{index}.{part}");
-    let edit = move |change: &dyn Fn(&mut NodeDraft)| {
-        form.edit_addresses(|draft| draft.nodes.get_mut(index).into_iter().for_each(change));
-    };
     let add = move |kind| {
         let count = form.draft.with_untracked(address_count_to_add);
-        edit(&|node| add_loopback_addresses(node, kind, count));
+        let add = |node: &mut NodeEntry| add_loopback_addresses(node, kind, count);
+        form.edit_addresses(|draft| {
+            draft.edit_nodes(|nodes| nodes.get_mut(index).into_iter().for_each(add))
+        });
     };
     view! {
         <fieldset class="node">
             <legend>{move || node.read().url.clone()}</legend>
             <div class="fields">
-                <TextField
+                <PlanTextField
                     form
-                    field=path("name")
+                    path=path("name")
                     label="Name"
-                    value=Signal::derive(move || node.read().name.clone())
-                    set=move |text: String| edit(&|node| node.name.clone_from(&text))
                 />
-                <TextField
+                <PlanTextField
                     form
-                    field=path("raft")
+                    path=path("raft")
                     label="Raft address"
-                    value=Signal::derive(move || node.read().raft.clone().unwrap_or_default())
-                    set=move |text: String| edit(&|node| node.raft = Some(text.clone()))
                     hint="For nodes that share a host and name their leader by it."
                 />
-                <TextField
+                <PlanTextField
                     form
-                    field=path("admin")
+                    path=path("admin")
                     label="Admin address"
-                    value=Signal::derive(move || node.read().admin.clone().unwrap_or_default())
-                    set=move |text: String| edit(&|node| node.admin = Some(text.clone()))
                     hint="If its admin API has another port, as in insi."
                 />
             </div>
             <div hidden=move || form.is_native()>
-                <TextAreaField
+                <PlanTextArea
                     form
-                    field=path("lanes")
+                    path=path("extra_addresses")
                     label="All addresses of this node, one per line"
-                    value=Signal::derive(move || node.read().extra_addresses.clone())
-                    set=move |text: String| {
-                        form.mark_addresses_user_edited(&node.read_untracked().url);
-                        edit(&|node| node.extra_addresses.clone_from(&text));
-                    }
+                    on_edit=move |()| form.mark_addresses_user_edited(&node.read_untracked().url)
                     hint="A browser opens six HTTP/1.1 connections to each. List the node's own address too."
                 />
                 <p class="row hint" hidden=move || !node.with(can_add_loopback_addresses)>
@@ -348,8 +332,7 @@ fn ExtraAddressButtons(form: PlanFormState) -> impl IntoView {
         form.plan_for_address_search(AddressSearchTrigger::UserRequest).is_some()
     });
     let can_remove = Memo::new(move |_| {
-        form.draft
-            .with(|d| d.nodes.iter().any(|n| n.extra_addresses.split_whitespace().count() > 1))
+        form.draft.with(|d| d.nodes().iter().any(|n| n.extra_addresses.len() > 1))
     });
     let busy =
         move || engine.is_searching_addresses.get() || engine.status.with(EngineStatus::is_busy);
@@ -374,6 +357,36 @@ fn ExtraAddressButtons(form: PlanFormState) -> impl IntoView {
         >
             "Remove extra addresses"
         </button>
+    }
+}
+
+/// Says before a start that clients would wait for connections, and offers the remedies.
+#[component]
+pub fn ConnectionShortage(form: PlanFormState) -> impl IntoView {
+    let engine = expect_context::<EngineClient>();
+    let text = Memo::new(move |_| {
+        let plan = form.browser_plan().filter(|_| form.load.read().shows_size())?;
+        describe_connection_shortage(&plan, &form.address_cache.read(), &form.node_statuses.read())
+            .filter(|_| !form.target.is_typing.get())
+    });
+    let can_search = Memo::new(move |_| {
+        form.plan_for_address_search(AddressSearchTrigger::UserRequest).is_some()
+    });
+    let remedy = move || {
+        match can_search.get() {
+        true => render_button("button", "Add extra addresses", move || {
+            drop(find_addresses_on_user_request(form, engine));
+        }),
+        false => {
+            view! { <ManualLink page="browser-access.html#extra-addresses" text="How to get more" /> }
+                .into_any()
+        }
+    }
+    };
+    view! {
+        <Show when=move || text.read().is_some()>
+            <p class="note note-warn" id="connection-shortage" role="status">{text}" "{remedy}</p>
+        </Show>
     }
 }
 
@@ -424,7 +437,7 @@ pub async fn check_nodes_then(
         (label.to_string(), Callback::new(move |()| start(without.clone())))
     };
     let unusable = statuses.node_names_in_state(draft, NodeProbeState::Unusable);
-    let can_leave_out = is_form && (1..draft.nodes.len()).contains(&unusable.len());
+    let can_leave_out = is_form && (1..draft.nodes().len()).contains(&unusable.len());
     let mut choices = Vec::from_iter(
         can_leave_out.then(|| choice(&format!("Start without {}", unusable.join(", ")), unusable)),
     );
@@ -461,9 +474,10 @@ fn evaluate_reachability(draft: &PlanDraft, permissions: NetworkPermissions) -> 
     if draft.is_simulated() || draft.native.is_some() {
         return ReachabilityReport::default();
     }
-    let addresses = draft.nodes.iter().flat_map(|node| {
-        std::iter::once(node.url.as_str()).chain(node.extra_addresses.split_whitespace())
-    });
+    let addresses = draft
+        .nodes()
+        .iter()
+        .flat_map(|node| std::iter::once(&node.url).chain(&node.extra_addresses));
     let addresses: Vec<BaseUrl> = addresses.filter_map(|a| BaseUrl::parse(a).ok()).collect();
     let mut report =
         predict_browser_reachability(&page, location::is_secure_context(), &addresses, |space| {
@@ -531,7 +545,7 @@ fn probe_nodes(
     for node in std::mem::take(&mut plan.cluster.nodes) {
         let url = node.url.clone();
         let with_key = api_key.is_some();
-        let protocol = draft.protocol.clone();
+        let protocol = draft.protocol().to_owned();
         if !should_probe(form.node_statuses.read_untracked().probe_state(&protocol, &url)) {
             continue;
         }
@@ -572,8 +586,9 @@ fn probe_nodes(
 pub fn auto_probe_nodes(form: PlanFormState, engine: EngineClient) {
     let inputs = Memo::new(move |_| {
         let draft = form.draft.read();
-        let urls = Vec::from_iter(draft.nodes.iter().map(|node| node.url.clone()));
-        let protocol = (draft.protocol.clone(), draft.custom.clone(), draft.native.is_some());
+        let urls = Vec::from_iter(draft.nodes().iter().map(|node| node.url.clone()));
+        let protocol =
+            (draft.protocol().to_owned(), draft.protocol_file().cloned(), draft.native.is_some());
         // Another item of the protocol menu is not applied at once.
         let may_probe = form.may_probe.get() && form.target.status.get() == BoxStatus::Applied;
         may_probe.then(|| (form.credentials.get(), urls, protocol))
@@ -631,8 +646,8 @@ pub fn find_addresses_on_user_request(form: PlanFormState, engine: EngineClient)
 }
 
 /// The extra addresses of each node in the form.
-fn extra_addresses_per_node(form: PlanFormState) -> Vec<String> {
-    form.draft.with_untracked(|d| d.nodes.iter().map(|n| n.extra_addresses.clone()).collect())
+fn extra_addresses_per_node(form: PlanFormState) -> Vec<Vec<String>> {
+    form.draft.with_untracked(|d| d.nodes().iter().map(|n| n.extra_addresses.clone()).collect())
 }
 
 /// Searches for extra addresses before a run. The result is shown as a notice, because the page
@@ -718,14 +733,7 @@ pub fn NetworkAccessNotes(form: PlanFormState) -> impl IntoView {
 }
 
 fn edit_copy_of_protocol(form: PlanFormState) {
-    let Some(json) = custom_protocol_json_from_built_in(&form.draft.read_untracked().protocol)
-    else {
-        return;
-    };
-    form.edit_draft(|draft| {
-        draft.custom = json;
-        draft.protocol = CUSTOM_PROTOCOL.into();
-        draft.adapt_to_new_protocol();
-    });
-    form.show_nodes_in_box();
+    if form.edit("the copy", |draft, _| copy_built_in_protocol(draft)).is_ok() {
+        form.show_nodes_in_box();
+    }
 }

@@ -8,7 +8,7 @@ use fwit_request_import::OperationChoice;
 use fwit_worker_protocol::TextPurpose;
 use leptos::prelude::*;
 
-use super::fields::TextField;
+use super::fields::PlanTextField;
 use crate::page::state::PlanFormState;
 
 /// Maximum number of operations that the list shows at a time.
@@ -107,10 +107,14 @@ pub fn OrderChooser(form: PlanFormState) -> impl IntoView {
 #[component]
 pub(super) fn OperationMixFields(form: PlanFormState) -> impl IntoView {
     let ops = Memo::new(move |_| {
-        form.draft.with(|d| d.mix.iter().map(|(op, _)| op.clone()).collect::<Vec<_>>())
+        form.draft.with(|d| d.file().weights().into_iter().map(|(op, _)| op).collect::<Vec<_>>())
     });
     let set_all_weights = move |weight: &'static str| {
-        form.edit_draft(|d| d.mix.iter_mut().for_each(|(_, w)| *w = weight.to_string()));
+        form.edit("the weights", |draft, _| {
+            ops.get_untracked()
+                .iter()
+                .for_each(|op| draft.set_field_text(&format!("mix.{op}"), weight));
+        });
     };
     let mix_errors = Memo::new(move |_| form.validation.visible_problem_messages("mix"));
     view! {
@@ -127,7 +131,7 @@ pub(super) fn OperationMixFields(form: PlanFormState) -> impl IntoView {
                 </button>
             </p>
             <div class="mix">
-                {move || ops.get().into_iter().enumerate().map(|(index, op)| render_weight_field(form, index, op)).collect_view()}
+                {move || ops.get().into_iter().map(|op| view! { <PlanTextField form path=format!("mix.{op}") label=op keyboard="numeric" /> }).collect_view()}
             </div>
             <div class="problems">
                 {move || mix_errors.get().into_iter().map(|m| view! { <p>{m}</p> }).collect_view()}
@@ -136,28 +140,11 @@ pub(super) fn OperationMixFields(form: PlanFormState) -> impl IntoView {
     }
 }
 
-/// `index` is the operation's place in the mix.
-fn render_weight_field(form: PlanFormState, index: usize, op: String) -> impl IntoView {
-    let value = Signal::derive(move || {
-        form.draft.with(|draft| {
-            draft.mix.get(index).map(|(_, weight)| weight.clone()).unwrap_or_default()
-        })
-    });
-    let set = move |text: String| {
-        form.edit_draft(|draft| {
-            if let Some((_, weight)) = draft.mix.get_mut(index) {
-                *weight = text;
-            }
-        });
-    };
-    view! { <TextField form field=format!("mix.{op}") label=op keyboard="numeric" value set /> }
-}
-
 /// The menu that chooses the protocol of the nodes.
 #[component]
 pub fn ProtocolMenu(form: PlanFormState) -> impl IntoView {
     let choice = form.target.choice;
-    let selected = Memo::new(move |_| match form.draft.read().protocol.as_str() {
+    let selected = Memo::new(move |_| match form.draft.read().protocol() {
         CUSTOM_PROTOCOL if choice.read().is_active() => OWN_PROTOCOL.into(),
         name => name.to_string(),
     });
@@ -172,7 +159,7 @@ pub fn ProtocolMenu(form: PlanFormState) -> impl IntoView {
     view! {
         <label class="protocol-menu">
             "Protocol: "
-            <select id="f-cluster-dialect" on:change:target=move |event| choose(event.target().value())>
+            <select id="f-cluster-protocol" on:change:target=move |event| choose(event.target().value())>
                 {option((CUSTOM_PROTOCOL, "HTTP requests".into()))}
                 {move || own_title.get().map(|title| option((OWN_PROTOCOL, title)))}
                 {protocol_options().into_iter().map(option).collect_view()}

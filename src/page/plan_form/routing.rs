@@ -46,7 +46,7 @@ pub fn RoutingControl(form: PlanFormState, kind: Memo<LoadKind>) -> impl IntoVie
         true => choice.get().is_none(),
         false => {
             *routings.read() != [Routing::HOME]
-                || kind.get() == LoadKind::Sweep && form.draft.read().nodes.len() > 1
+                || kind.get() == LoadKind::Sweep && form.draft.read().nodes().len() > 1
         }
     };
     view! {
@@ -60,7 +60,7 @@ pub fn RoutingControl(form: PlanFormState, kind: Memo<LoadKind>) -> impl IntoVie
 
 fn choose(form: PlanFormState, routings: Vec<Routing>) {
     if !routings.is_empty() {
-        form.edit_draft(|draft| form.load.write().routings.choose(draft, routings));
+        form.edit("the routing", |draft, load| load.routings.choose(draft, routings));
     }
 }
 

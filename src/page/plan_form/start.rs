@@ -31,7 +31,7 @@ fn describe_start(form: PlanFormState, engine: EngineClient) -> Result<String, S
         BoxStatus::Choosing => return Err("Choose the operations first.".into()),
         BoxStatus::ChoosingOrder => return Err("Choose how to send the requests first.".into()),
         BoxStatus::Failed(_) => return Err("Complete the text in the box first.".into()),
-        _ if draft.nodes.is_empty() => return Err("Enter a URL, or try an example.".into()),
+        _ if draft.nodes().is_empty() => return Err("Enter a URL, or try an example.".into()),
         _ => {}
     }
     if let Some(problem) = form.validation.problems.read().first() {

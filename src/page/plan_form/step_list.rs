@@ -1,9 +1,10 @@
 //! The list of a test's requests, the box that adds to it, and its YAML.
 
+use fwit_page_forms::list_edits::add_row;
 use fwit_page_forms::request_list::RequestList;
 use fwit_page_forms::request_rows::{RequestRow, list_rows, match_trial_results};
 use fwit_page_forms::row_id::RequestRole;
-use fwit_plan::plan::fields::field_label;
+use fwit_view_model::page::plan_form::describe_with_label;
 use fwit_worker_protocol::TextPurpose;
 use leptos::prelude::*;
 
@@ -21,7 +22,7 @@ pub(super) const YAML_ID: &str = "f-yaml";
 #[component]
 pub(super) fn StepList() -> impl IntoView {
     let actions = expect_context::<PageActions>();
-    let PageActions { plan_form: form, engine, .. } = actions;
+    let PageActions { plan_form: form, engine, notices, .. } = actions;
     let rows = Memo::new(move |_| form.draft.with(list_rows));
     let results = Memo::new(move |_| {
         let tried = engine.tried_draft.read();
@@ -38,15 +39,14 @@ pub(super) fn StepList() -> impl IntoView {
     let is_in_order = Memo::new(move |_| {
         form.draft.with(RequestList::from_draft).is_some_and(|list| list.is_in_order())
     });
-    let add_row = move || {
+    let add_request = move || {
         if let Some(field_id) = form.target.refused_row_field() {
             return focus::reveal_and_focus(&field_id);
         }
-        form.edit_requests("the new request", |requests| {
-            let id = requests.add_row();
-            list.open.set(Some(id));
-            focus::focus_when_rendered("row-path");
-        });
+        let added =
+            form.edit_requests("the new request", |it| add_row(it, list.open.get_untracked()));
+        list.open.set(notices.ok_or_show_error(added));
+        focus::focus_when_rendered("row-path");
     };
     let other_problems = move || {
         let (all, rows) = (form.validation.problems.read(), rows.read());
@@ -55,9 +55,7 @@ pub(super) fn StepList() -> impl IntoView {
         });
         let others = of_list
             .filter(|problem| rows.iter().all(|row| row.describe_problem(problem).is_none()));
-        Vec::from_iter(others.map(|problem| {
-            paragraph("", format!("{} {}", field_label(&problem.field), problem.message))
-        }))
+        Vec::from_iter(others.map(|problem| paragraph("", describe_with_label(problem))))
     };
     let login_row = Memo::new(move |_| {
         let logs_in = |row: &&RequestRow| {
@@ -79,12 +77,12 @@ pub(super) fn StepList() -> impl IntoView {
                 <label class="in-order" title="Each client sends the requests as one flow, and passes IDs and tokens from step to step">
                     <input type="checkbox" role="switch" id="f-in-order" prop:checked=is_in_order on:change:target=move |event| {
                         event.target().set_checked(is_in_order.get_untracked());
-                        form.set_in_order(!is_in_order.get_untracked());
+                        notices.ok_or_show_error(form.set_in_order(!is_in_order.get_untracked()));
                     } />
                     "In this order"
                 </label>
                 <span class="spacer"></span>
-                {render_button("button-quiet", "Add request", add_row)}
+                {render_button("button-quiet", "Add request", add_request)}
                 {render_button("button-quiet", "Edit as YAML", move || form.open_yaml())}
                 <button type="button" class="button" disabled=move || engine.trial.get() == TrialState::Running on:click=move |_| start_trial(actions)>
                     {move || if results.read().is_empty() { "Send one of each" } else { "Repeat the trial" }}

@@ -4,6 +4,7 @@ mod editor;
 mod response;
 
 use fwit_engine::diagnostics::trial::TrialRequestResult;
+use fwit_page_forms::list_edits::edit_row;
 use fwit_page_forms::request_list::RowEdit;
 use fwit_page_forms::request_rows::{RequestRow, common_base_path};
 use fwit_page_forms::request_text::RequestField;
@@ -13,7 +14,7 @@ use fwit_view_model::run::facts::describe_flow_load;
 use leptos::ev::{KeyboardEvent, PointerEvent};
 use leptos::prelude::*;
 
-use super::fields::TextField;
+use super::fields::PlanTextField;
 use super::trial::{NOT_FOUND, paragraph};
 use crate::browser::focus;
 use crate::page::actions::PageActions;
@@ -89,7 +90,7 @@ impl RowHandle {
 
     fn edit(self, edit: RowEdit) {
         // Another request takes the place of this one.
-        if matches!(edit, RowEdit::Remove | RowEdit::Role(_)) {
+        if matches!(edit, RowEdit::Remove | RowEdit::Role(_) | RowEdit::MoveToFlow(_)) {
             self.form().target.row_text.set(None);
             self.list.open.set(None);
             focus::focus_when_rendered("f-mix");
@@ -99,10 +100,7 @@ impl RowHandle {
     }
 
     fn try_edit(self, edit: RowEdit) -> Result<(), String> {
-        let mut result = Ok(());
-        self.form()
-            .edit_requests("the change of the list", |list| result = list.edit_row(self.id, edit));
-        result
+        self.form().edit_requests("the change of the list", |draft| edit_row(draft, self.id, edit))
     }
 
     fn text(self, read: impl Fn(&RequestRow) -> String + Send + Sync + 'static) -> Signal<String> {
@@ -224,18 +222,13 @@ pub(super) fn render_row(handle: RowHandle) -> AnyView {
 
 fn render_flow_heading(list: StepListState, name: String) -> AnyView {
     let form = list.actions.read_value().plan_form;
-    let path = StoredValue::new(format!("mix.{name}"));
-    let value =
-        Signal::derive(move || form.draft.read().field_text(&path.get_value()).unwrap_or_default());
-    let set =
-        move |text: String| form.edit_draft(|draft| draft.set_field_text(&path.get_value(), text));
     let flow = name.clone();
     let own_load =
-        Memo::new(move |_| form.draft.read().flow_loads.get(&flow).map(describe_flow_load));
+        Memo::new(move |_| form.draft.read().file().load.flows.get(&flow).map(describe_flow_load));
     let heading = move || {
         match own_load.get() {
         Some(load) => view! { <p><strong>{format!("Flow {name}")}</strong>{format!(", with its own load of {load}")}</p> }.into_any(),
-        None => view! { <TextField form field=path.get_value() label=format!("Weight of the flow {name}") keyboard="numeric" value set /> }.into_any(),
+        None => view! { <PlanTextField form path=format!("mix.{name}") label=format!("Weight of the flow {name}") keyboard="numeric" /> }.into_any(),
     }
     };
     view! { <div class="flow-heading">{heading}</div> }.into_any()

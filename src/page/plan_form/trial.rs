@@ -47,12 +47,12 @@ fn confirm_and_send(actions: PageActions, plan: Plan) {
 
 /// Extra addresses don't count, because a search may add them while the trial is running.
 pub(super) fn has_same_target(a: &PlanDraft, b: &PlanDraft) -> bool {
-    a.protocol == b.protocol
-        && a.nodes.iter().map(|node| &node.url).eq(b.nodes.iter().map(|node| &node.url))
+    a.protocol() == b.protocol()
+        && a.nodes().iter().map(|node| &node.url).eq(b.nodes().iter().map(|node| &node.url))
 }
 
 pub(super) fn has_same_requests(a: &PlanDraft, b: &PlanDraft) -> bool {
-    a.custom == b.custom && a.mix == b.mix
+    a.protocol_file() == b.protocol_file() && a.file().weights() == b.file().weights()
 }
 
 /// Empty until the user starts a trial. `in_rows` has the indices of the results that rows show.

@@ -17,7 +17,7 @@ use fwit_analysis::run::view::{LiveSnapshot, PerSecondView, SweepMembership};
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::load::controls::RunControl;
 use fwit_plan::data::{SharedDraw, SuppliedFile, SuppliedInputs};
-use fwit_plan::plan::{DataFileEntry, Plan, PlanDraft, serialization};
+use fwit_plan::plan::{DataFileEntry, Plan, PlanDraft};
 use fwit_view_model::page::snapshot_buffer::{SnapshotBuffer, extend_history};
 use fwit_worker_protocol::native::{NativeLoad, NativeStatus, QueuedRun};
 use fwit_worker_protocol::{
@@ -221,7 +221,7 @@ impl EngineClient {
             capacity,
             test_id,
             sweep_membership: sweep,
-            ..self.new_start_request(serialization::plan_to_json(&plan), &[&plan], api_key)
+            ..self.new_start_request(plan.to_source_json(), &[&plan], api_key)
         };
         start.inputs.shared_draw = shared_draw;
         self.start_in_engine(start, native, plan, None, on_end)?;

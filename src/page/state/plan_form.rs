@@ -10,9 +10,9 @@ use fwit_page_forms::extra_addresses::{
     self, AddressSearchOutcome, AddressSearchOutcomes, AddressSearchTrigger,
 };
 use fwit_page_forms::form_test::FormTest;
+use fwit_page_forms::list_edits::set_in_order;
 use fwit_page_forms::load::LoadDraft;
 use fwit_page_forms::node_list::{NodeProbeResults, format_node_list};
-use fwit_page_forms::request_list::RequestList;
 use fwit_page_forms::routings::ComparedRoutings;
 use fwit_page_forms::target::{
     AppliedText, DEFAULT_PROTOCOL, EnteredSecrets, ProtocolChoice, Target, has_requests,
@@ -21,14 +21,15 @@ use fwit_page_forms::target::{
 use fwit_page_forms::undo::UndoHistory;
 use fwit_plan::json;
 use fwit_plan::plan::{
-    BaseUrl, Plan, PlanDraft, decode_plan_link, demonstrate_stickiness, preset_plan, serialization,
+    BaseUrl, NodeEntry, Plan, PlanDraft, decode_plan_link, demonstrate_stickiness, preset_plan,
+    serialization,
 };
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, MAX_OPERATIONS, SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_plan::secret::SECRET_MASK;
 use fwit_request_import::OperationChoice;
 use fwit_view_model::page::plan_form::{
-    apply_preset, draft_with_nodes, edit_draft_updating_name, select_protocol,
-    sort_problems_in_form_order, use_own_cluster,
+    apply_preset, name_unnamed_nodes, select_protocol, sort_problems_in_form_order,
+    use_local_cluster,
 };
 use fwit_view_model::page::route::{PlanPrefill, Route};
 use fwit_view_model::run::browser::with_default_browser_load;
@@ -64,6 +65,9 @@ const PLAN_KEY: &str = "plan";
 
 /// The path under which the box shows problems.
 pub const BOX_FIELD: &str = "cluster.nodes";
+
+/// What Undo calls the YAML editor, in the place of a field's path.
+const YAML_FIELD: &str = "yaml";
 
 #[derive(Clone, Copy)]
 pub struct PlanFormState {
@@ -104,20 +108,66 @@ impl PlanFormState {
         if let Some(Some(own)) = self.own_cluster.try_update_value(Option::take) {
             return self.replace_draft(own);
         }
-        use_own_cluster(&mut draft);
+        use_local_cluster(&mut draft);
         self.replace_draft(draft);
         self.show_nodes_in_box();
     }
 
-    pub fn edit_draft(self, change: impl FnOnce(&mut PlanDraft)) {
-        self.draft.update(|draft| edit_draft_updating_name(draft, change));
+    /// One step of Undo, which calls it `action`, unless it changes nothing.
+    pub fn edit<T>(
+        self,
+        action: &str,
+        change: impl FnOnce(&mut PlanDraft, &mut LoadDraft) -> T,
+    ) -> T {
+        self.edit_in_step(action, None, change)
+    }
+
+    /// Called after every key. All changes until the user leaves the field are one step of Undo.
+    pub fn type_in_field(self, path: &str, change: impl FnOnce(&mut PlanDraft, &mut LoadDraft)) {
+        self.edit_in_step("the typing", Some(path), change);
+    }
+
+    pub fn type_field_text(self, path: &str, text: String) {
+        let before = self.draft.get_untracked();
+        self.type_in_field(path, |draft, _| draft.set_field_text(path, text));
+        if path.starts_with("cluster.") {
+            self.allow_key_at_new_addresses(&before);
+        }
+    }
+
+    /// The box and the YAML editor end their steps themselves, once their text is read.
+    pub fn leave_field(self) {
+        let is_open = |field: &str| ![BOX_FIELD, YAML_FIELD].contains(&field);
+        if self.history.read_untracked().open_field().is_some_and(is_open) {
+            self.history.write_untracked().end_step();
+        }
+    }
+
+    fn edit_in_step<T>(
+        self,
+        action: &str,
+        field: Option<&str>,
+        change: impl FnOnce(&mut PlanDraft, &mut LoadDraft) -> T,
+    ) -> T {
+        let (mut draft, mut load) = (self.draft.get_untracked(), self.load.get_untracked());
+        let result = change(&mut draft, &mut load);
+        if draft != *self.draft.read_untracked() || load != *self.load.read_untracked() {
+            self.begin_step(action, field);
+            self.draft.set(draft);
+            self.load.set(load);
+        }
+        result
     }
 
     /// For the user's changes of extra addresses and trusted origins, which may get the API key.
     pub fn edit_addresses(self, change: impl FnOnce(&mut PlanDraft)) {
         let before = self.draft.get_untracked();
-        self.edit_draft(change);
-        self.credentials.write().follow_edit(&before, &self.draft.read_untracked());
+        self.edit("the new addresses", |draft, _| change(draft));
+        self.allow_key_at_new_addresses(&before);
+    }
+
+    fn allow_key_at_new_addresses(self, before: &PlanDraft) {
+        self.credentials.write().follow_edit(before, &self.draft.read_untracked());
     }
 
     /// Fills the form with a plan, without adding extra addresses to it. Without a `test_id`, it begins
@@ -130,8 +180,7 @@ impl PlanFormState {
             Some(id) => self.test.set(Some(FormTest::new(id, plan))),
             None => self.end_test_unless_same_plan(&draft),
         }
-        let fits_box = (&before.nodes, &before.protocol, &before.custom)
-            == (&draft.nodes, &draft.protocol, &draft.custom)
+        let fits_box = before.file().cluster == draft.file().cluster
             && self.target.status.get_untracked() == BoxStatus::Applied;
         // A plan from a file may name nodes that this user does not want to contact.
         self.may_probe.set(false);
@@ -148,8 +197,9 @@ impl PlanFormState {
 
     /// A bookmarked link opens the same plan again and again.
     fn end_test_unless_same_plan(self, opened: &PlanDraft) {
-        let own = self.draft.read_untracked().to_plan().map(|plan| PlanDraft::from_plan(&plan));
-        if own.as_ref() != Ok(opened) {
+        let (own, mut opened) = (self.draft.get_untracked(), opened.clone());
+        opened.native.clone_from(&own.native);
+        if own.to_plan() != opened.to_plan() {
             self.test.set(None);
         }
     }
@@ -186,12 +236,10 @@ impl PlanFormState {
 
     /// Adds origins to the draft's trusted origins.
     pub fn add_trusted_origins(self, origins: &[String]) {
-        self.edit_addresses(|d| {
-            for origin in origins {
-                if !d.trusted_origins.split_whitespace().any(|known| known == origin) {
-                    d.trusted_origins = format!("{}\n{origin}", d.trusted_origins).trim().into();
-                }
-            }
+        self.edit_addresses(|draft| {
+            let mut all = draft.file().cluster.trusted_origins.clone();
+            all.extend(Vec::from_iter(origins.iter().filter(|it| !all.contains(it)).cloned()));
+            draft.set("cluster.trusted_origins", all);
         });
     }
 
@@ -220,7 +268,9 @@ impl PlanFormState {
     }
 
     pub fn remove_nodes_by_name(self, names: &[String]) {
-        self.edit_draft(|draft| draft.nodes.retain(|node| !names.contains(&node.name)));
+        self.edit("the removal of the nodes", |draft, _| {
+            draft.edit_nodes(|nodes| nodes.retain(|node| !names.contains(&node.name)));
+        });
         self.show_nodes_in_box();
     }
 
@@ -235,7 +285,7 @@ impl PlanFormState {
         self.load.set(LoadDraft::default());
         // Trunk opens such a link each time, which must not replace a plan for the user's own nodes.
         let has_own_nodes =
-            self.draft.with_untracked(|it| !it.nodes.is_empty() && !is_local_cluster(it));
+            self.draft.with_untracked(|it| !it.nodes().is_empty() && !is_local_cluster(it));
         if prefill.has_demo_mix && (!has_own_nodes || !prefill.nodes.is_empty()) {
             if !untrack(|| self.has_list()) && has_own_nodes {
                 self.remember_for_undo("opening the link");
@@ -244,7 +294,7 @@ impl PlanFormState {
             self.show_nodes_in_box();
             self.load.write().routings = ComparedRoutings::for_stickiness(true);
             self.slow_demo_node
-                .set(self.draft.read_untracked().nodes.first().map(|it| it.url.clone()));
+                .set(self.draft.read_untracked().nodes().first().map(|it| it.url.clone()));
         }
         match prefill.plan.as_deref().map(decode_plan_link) {
             Some(Ok(plan)) => self.fill_from_plan(&plan, None),
@@ -289,25 +339,28 @@ impl PlanFormState {
 
     fn use_linked_nodes(self, prefill: &PlanPrefill) {
         self.restore_own_cluster();
-        let mut draft = draft_with_nodes(self.draft.get_untracked(), &prefill.nodes);
-        for (index, node) in draft.nodes.iter_mut().enumerate() {
+        let mut nodes =
+            Vec::from_iter(prefill.nodes.iter().map(|(name, url)| NodeEntry::new(name, url)));
+        name_unnamed_nodes(&mut nodes);
+        for (index, node) in nodes.iter_mut().enumerate() {
             let entry_of =
                 |list: &Option<String>| Some(list.as_ref()?.split(',').nth(index)?.into());
             node.raft = entry_of(&prefill.raft);
             node.admin = entry_of(&prefill.admin);
             if let Some(addresses) = prefill.addresses_with_extra_ports(index) {
-                let lines: Vec<String> = addresses.iter().map(ToString::to_string).collect();
-                node.extra_addresses = lines.join("\n");
+                node.extra_addresses = addresses.iter().map(ToString::to_string).collect();
             }
         }
+        let mut draft = self.draft.get_untracked();
+        draft.edit_nodes(|own| *own = nodes);
         let is_demo =
             prefill.demo_rtt_ms.is_some() || prefill.has_demo_mix || is_local_cluster(&draft);
         self.load.write().routings =
             ComparedRoutings::for_stickiness(is_demo && prefill.plan.is_none());
-        let slow_node = draft.nodes.first().filter(|_| prefill.demo_rtt_ms > Some(0));
+        let slow_node = draft.nodes().first().filter(|_| prefill.demo_rtt_ms > Some(0));
         self.slow_demo_node.set(slow_node.map(|node| node.url.clone()));
         let protocol =
-            if prefill.plan.is_some() { draft.protocol.clone() } else { DEFAULT_PROTOCOL.into() };
+            if prefill.plan.is_some() { draft.protocol() } else { DEFAULT_PROTOCOL }.to_owned();
         self.replace_draft(draft);
         self.use_linked_protocol(&protocol);
     }
@@ -315,8 +368,8 @@ impl PlanFormState {
     fn use_linked_protocol(self, name: &str) {
         self.restore_own_cluster();
         self.address_cache.write().clear();
-        if self.draft.read_untracked().protocol != name {
-            self.edit_draft(|draft| select_protocol(draft, name));
+        if self.draft.read_untracked().protocol() != name {
+            self.draft.update(|draft| select_protocol(draft, name));
         }
         self.show_nodes_in_box();
     }
@@ -341,9 +394,9 @@ impl PlanFormState {
             draft.maybe_update(move_gateway_tokens_to_session);
         });
         Effect::new(move |_| {
-            prefs::set_session_value(DRAFT_KEY, &draft.with(json::to_compact_string));
+            prefs::set_session_value(DRAFT_KEY, &to_stored_json(&draft.read().without_secrets()));
             prefs::set_session_value(LOAD_KEY, &load.with(json::to_compact_string));
-            prefs::set_session_value(BOX_KEY, &to_stored_json(&target.to_stored_box()));
+            prefs::set_session_value(BOX_KEY, &target.to_stored_json());
         });
         let problems = Memo::new(move |_| {
             let mut problems = draft.with(|d| d.to_plan().err().unwrap_or_default());
@@ -380,7 +433,8 @@ impl PlanFormState {
             prefs::set_session_value(UNAPPLIED_KEY, &to_stored_json(&form.unapplied_text()));
         });
         Effect::new(move |_| {
-            prefs::set_session_value(HISTORY_KEY, &form.history.with(to_stored_json));
+            let history = form.history.read().for_storage(FormContents::without_secrets);
+            prefs::set_session_value(HISTORY_KEY, &to_stored_json(&history));
         });
         form
     }
@@ -389,10 +443,8 @@ impl PlanFormState {
     pub fn save_as_last_plan(self, plan: &Plan) {
         let draft = self.draft.read_untracked();
         let fits_box = draft.to_plan().is_ok_and(|own| own.cluster == plan.cluster);
-        let stored_box = fits_box.then(|| to_stored_json(&untrack(|| self.target.to_stored_box())));
-        let stored_plan =
-            fwit_plan::secret::without_gateway_tokens(&serialization::plan_to_json(plan));
-        prefs::set_preference(PLAN_KEY, Some(&stored_plan));
+        let stored_box = fits_box.then(|| untrack(|| self.target.to_stored_json()));
+        prefs::set_preference(PLAN_KEY, Some(&plan.to_json_without_secrets()));
         prefs::set_preference(BOX_KEY, stored_box.as_deref());
         prefs::set_preference(TEST_KEY, Some(&self.test.with_untracked(json::to_compact_string)));
     }
@@ -440,15 +492,10 @@ impl PlanFormState {
     }
 
     /// From the first edit on, the list is the test. Undo calls the edit `action`.
-    pub fn edit_requests(self, action: &str, edit: impl FnOnce(&mut RequestList)) {
-        let Some(before) = self.draft.with_untracked(RequestList::from_draft) else { return };
-        let mut list = before.clone();
-        edit(&mut list);
-        if list != before {
-            self.remember_before_text(action);
-        }
-        self.edit_draft(|draft| list.write_to(draft));
+    pub fn edit_requests<T>(self, action: &str, edit: impl FnOnce(&mut PlanDraft) -> T) -> T {
+        let result = self.edit(action, |draft, _| edit(draft));
         self.adopt_list();
+        result
     }
 
     fn adopt_list(self) {
@@ -466,21 +513,25 @@ impl PlanFormState {
         self.address_cache.write().clear();
         self.load.set(LoadDraft::default());
 
-        let target = Target::for_new_test(default_draft());
+        let target = Target::for_new_test();
         self.replace_draft(target.draft);
         self.target.choice.set(target.choice);
         self.target.text.set(String::new());
-        self.read_text(Source::new("", TextPurpose::Replace));
+        self.read_text(Source { continues_step: true, ..Source::new("", TextPurpose::Replace) });
     }
 
     pub fn open_yaml(self) {
         self.history.write().end_step();
         self.list_nodes_in_box();
-        let draft_json = self.draft.with_untracked(json::to_compact_string);
-        self.engine.get_value().send_request(WriteYaml { draft_json }, move |reply| match reply {
-            Ok(yaml) => self.target.yaml.set(Some(yaml)),
-            Err(error) => self.target.status.set(BoxStatus::Failed(error)),
-        });
+        self.target.masked.write().of_yaml = None;
+        let document_json = json::to_compact_string(self.draft.read_untracked().document());
+        self.engine.get_value().send_request(
+            WriteYaml { document_json },
+            move |reply| match reply {
+                Ok(yaml) => self.target.yaml.set(Some(yaml)),
+                Err(error) => self.target.status.set(BoxStatus::Failed(error)),
+            },
+        );
     }
 
     /// Called after every change. The form keeps the last valid text's plan.
@@ -495,7 +546,7 @@ impl PlanFormState {
         let target = self.target;
         target.is_typing.set(false);
         if target.status.get_untracked() == BoxStatus::Applied {
-            let text = target.masked_text.get_untracked();
+            let text = target.masked.read_untracked().of_box.clone();
             target.choice.update(|choice| choice.bind_to_text(&text));
             let is_list = has_requests(&text);
             target.text.set(text);
@@ -503,6 +554,9 @@ impl PlanFormState {
                 self.adopt_list();
             }
             self.may_probe.set(true);
+            if self.history.read_untracked().open_field() == Some(BOX_FIELD) {
+                self.history.write_untracked().end_step();
+            }
         }
         self.validation.mark_touched(BOX_FIELD);
         target.source.write_value().is_finished = true;
@@ -521,8 +575,8 @@ impl PlanFormState {
         self.read_text(Source { is_file: true, ..Source::new(&text, purpose) });
     }
 
-    pub fn set_in_order(self, is_in_order: bool) {
-        self.edit_requests("the switch", |list| list.set_in_order(is_in_order));
+    pub fn set_in_order(self, is_in_order: bool) -> Result<(), String> {
+        self.edit_requests("the switch", |draft| set_in_order(draft, is_in_order))
     }
 
     /// Tracks whether the user is asked how to import the text. A recording that has failed in one way
@@ -561,14 +615,14 @@ impl PlanFormState {
         let mut target = self.current_target();
         let text = match self.target.text.get_untracked() {
             text if has_requests(&text) && name != CUSTOM_PROTOCOL => {
-                format_node_list(&target.draft.nodes)
+                format_node_list(target.draft.nodes())
             }
             text => text,
         };
         target.choose_protocol(name, &text);
         self.replace_draft(target.draft);
         self.target.choice.set(target.choice);
-        self.read_text(Source::new(&text, TextPurpose::Replace));
+        self.read_text(Source { continues_step: true, ..Source::new(&text, TextPurpose::Replace) });
         self.target.text.set(text);
     }
 
@@ -582,13 +636,13 @@ impl PlanFormState {
     fn list_nodes_in_box(self) {
         let draft = self.draft.read_untracked();
         let target = self.target;
-        let text = format_node_list(&draft.nodes);
+        let text = format_node_list(draft.nodes());
         target.source.set_value(Source::default());
         target.purpose.set(TextPurpose::Replace);
         target.added_text.write().clear();
         target.status.set(BoxStatus::Applied);
         target.choice.set(ProtocolChoice::from_draft(&draft));
-        target.masked_text.set(text.clone());
+        target.masked.write().of_box = text.clone();
         target.text.set(text);
     }
 
@@ -655,20 +709,25 @@ impl PlanFormState {
         self.engine.get_value().send_request(request, |reply| after_click(|| use_reply(reply)));
     }
 
-    fn use_applied_text(self, source: &Source, target: Target, mut applied: AppliedText) {
+    fn use_applied_text(self, source: &Source, mut target: Target, mut applied: AppliedText) {
         if applied.needs_order {
             return self.target.status.set(BoxStatus::ChoosingOrder);
         }
-        // Typed commands are applied after each key, but count as one step.
-        let is_typed_on = has_requests(&self.target.masked_text.read_untracked());
-        if source.purpose != TextPurpose::EditYaml && has_requests(&source.text) && !is_typed_on {
-            self.remember_before_text("paste");
+        if source.purpose == TextPurpose::EditYaml {
+            self.target.masked.write().of_yaml = Some(applied.masked_text.clone());
         }
-        // The same holds for all that is typed while the editor is open.
-        if source.purpose == TextPurpose::EditYaml && !self.history.read_untracked().is_step_open()
-        {
-            self.remember_before_text("the YAML edit");
-            self.history.write().keep_step_open();
+        if let Some(error) = applied.refusal {
+            return self.target.status.set(BoxStatus::Failed(error));
+        }
+        target.draft.native.clone_from(&self.draft.read_untracked().native);
+        if !source.continues_step && target.draft != *self.draft.read_untracked() {
+            match source.purpose {
+                TextPurpose::EditYaml => self.begin_step("the YAML edit", Some(YAML_FIELD)),
+                TextPurpose::AddRequests => self.begin_step("paste", None),
+                _ if source.is_file || applied.is_plan => self.begin_step("paste", None),
+                _ if has_requests(&source.text) => self.begin_step("paste", Some(BOX_FIELD)),
+                _ => self.begin_step("the address", Some(BOX_FIELD)),
+            }
         }
         if applied.is_plan && source.purpose != TextPurpose::EditYaml {
             self.end_test_unless_same_plan(&target.draft);
@@ -691,7 +750,7 @@ impl PlanFormState {
             return self.list_nodes_in_box();
         }
         self.target.choice.set(target.choice);
-        self.target.masked_text.set(applied.masked_text);
+        self.target.masked.write().of_box = applied.masked_text;
         self.target.status.set(BoxStatus::Applied);
         if self.target.source.read_value().is_finished {
             self.finish_text();
@@ -761,6 +820,7 @@ impl PlanFormState {
     }
 
     pub fn remove_extra_addresses(self) {
+        self.remember_for_undo("the removal of the addresses");
         self.update_extra_addresses(extra_addresses::remove_extra_addresses);
     }
 
@@ -814,7 +874,7 @@ fn parse_stored<T: serde::de::DeserializeOwned>(json: Option<String>) -> Option<
 fn restore_box(stored: Option<StoredBox>, draft: &PlanDraft) -> StoredBox {
     match stored {
         Some(stored) => without_commands(stored, draft),
-        None if draft.nodes.is_empty() => StoredBox::default(),
+        None if draft.nodes().is_empty() => StoredBox::default(),
         None => box_with_nodes(draft),
     }
 }
@@ -825,7 +885,7 @@ fn without_commands(stored: StoredBox, draft: &PlanDraft) -> StoredBox {
 }
 
 fn box_with_nodes(draft: &PlanDraft) -> StoredBox {
-    (format_node_list(&draft.nodes), ProtocolChoice::from_draft(draft))
+    (format_node_list(draft.nodes()), ProtocolChoice::from_draft(draft))
 }
 
 /// The load from before a reload, or the default one for this draft.
@@ -874,10 +934,16 @@ pub struct TargetBox {
     /// Present while the user edits the plan as YAML.
     pub yaml: RwSignal<Option<String>>,
     pub row_text: RwSignal<Option<RowText>>,
-    masked_text: RwSignal<String>,
-
+    masked: RwSignal<MaskedTexts>,
     /// What the worker reads. Replies about earlier texts are ignored.
     source: StoredValue<Source>,
+}
+
+/// The texts as they were last read, without their secrets.
+struct MaskedTexts {
+    of_box: String,
+    /// `None` until the user has edited the YAML.
+    of_yaml: Option<String>,
 }
 
 #[derive(Clone, Default)]
@@ -888,6 +954,8 @@ struct Source {
     purpose: TextPurpose,
     /// Whether the user has pasted it, or left the box.
     is_finished: bool,
+    /// Whether the page reads it to complete an action that Undo already has.
+    continues_step: bool,
 }
 
 impl Source {
@@ -909,15 +977,19 @@ impl TargetBox {
             added_text: RwSignal::default(),
             yaml: RwSignal::default(),
             row_text: RwSignal::default(),
-            masked_text: RwSignal::new(text),
-
+            masked: RwSignal::new(MaskedTexts { of_box: text, of_yaml: None }),
             source: StoredValue::default(),
         }
     }
 
     /// Tracks it.
     fn to_stored_box(self) -> StoredBox {
-        (self.masked_text.get(), self.choice.get())
+        (self.masked.read().of_box.clone(), self.choice.get())
+    }
+
+    /// Tracks it.
+    fn to_stored_json(self) -> String {
+        to_stored_json(&(self.masked.read().of_box.clone(), self.choice.read().without_secrets()))
     }
 
     /// The ID of the field of a row whose text was refused. That row stays open.
@@ -940,7 +1012,12 @@ fn default_draft() -> PlanDraft {
     };
     // A link that fills in the form keeps the load that it has always meant.
     let is_linked = !prefill.is_empty() && !prefill.has_light_load;
-    let Some(plan) = preset_plan("quick") else { return PlanDraft::default() };
+    // Visitors of a hosted page have no local cluster.
+    let is_hosted = !location::has_loopback_host() || document::published_index_url().is_some();
+    let has_cluster = !is_hosted || is_linked || has_native_engine;
+    let Some(plan) = preset_plan("quick").filter(|_| has_cluster) else {
+        return PlanDraft::default();
+    };
     let mut plan =
         if is_linked || has_native_engine { plan } else { with_default_browser_load(plan) };
     if prefill.has_demo_mix {
@@ -950,26 +1027,20 @@ fn default_draft() -> PlanDraft {
         plan.load.duration = fwit_quantities::units::Micros::from_secs(18.0);
     }
     let mut draft = PlanDraft::from_plan(&plan);
-    draft.routing = fwit_plan::plan::Routing::LEADER;
-    // Visitors of a hosted page have no local cluster.
-    let is_hosted = !location::has_loopback_host() || document::published_index_url().is_some();
-    edit_draft_updating_name(&mut draft, |draft| {
-        if is_hosted && !is_linked && !has_native_engine {
-            draft.nodes.clear();
-            select_protocol(draft, CUSTOM_PROTOCOL);
-        }
-    });
+    draft.set_routing(&fwit_plan::plan::Routing::LEADER);
     draft
 }
 
 /// Returns whether the draft has changed.
 fn move_gateway_tokens_to_session(draft: &mut PlanDraft) -> bool {
     let mut has_changed = false;
-    for node in &mut draft.nodes {
-        for address in [&mut node.url, &mut node.extra_addresses].into_iter().chain(&mut node.admin)
-        {
-            has_changed |= crate::browser::gateway_tokens::take_from(address);
+    draft.edit_nodes(|nodes| {
+        for node in nodes {
+            let others = node.extra_addresses.iter_mut().chain(&mut node.admin);
+            for address in others.chain([&mut node.url]) {
+                has_changed |= crate::browser::gateway_tokens::take_from(address);
+            }
         }
-    }
+    });
     has_changed
 }

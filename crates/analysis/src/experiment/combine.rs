@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
+use fwit_plan::plan::spellings::written_path;
 use fwit_plan::plan::{Plan, ValidationProblem};
 use fwit_run_file::RunFileError;
 use serde_json::Value;
@@ -125,7 +126,7 @@ pub fn experiment_from_plans(plans: &[(String, Plan)]) -> Option<ExperimentFile>
 /// The fields of the plan, and those of its sections `load` and `cluster`.
 fn settings_by_path(plan: &Plan) -> BTreeMap<String, Value> {
     let file = to_plan_file(plan);
-    let mut settings = BTreeMap::from(file.routing_fields().map(|(path, it)| (path.into(), it)));
+    let mut settings = BTreeMap::from(file.saved_routing_fields());
     let Ok(Value::Object(fields)) = serde_json::to_value(file) else {
         return settings;
     };
@@ -140,7 +141,7 @@ fn settings_by_path(plan: &Plan) -> BTreeMap<String, Value> {
         }
     }
     settings.retain(|path, _| {
-        !FIXED_PLAN_PATHS.iter().chain(&RUN_ONLY_PATHS).any(|fixed| fixed == path)
+        !FIXED_PLAN_PATHS.iter().chain(&RUN_ONLY_PATHS).any(|fixed| *fixed == written_path(path))
     });
     settings
 }
@@ -202,6 +203,14 @@ mod tests {
         assert_eq!(combine_experiments(&[old.clone(), new.clone()]).unwrap().design.pairs, 20);
         old.base.load.failover = Some(false);
         assert!(combine_experiments(&[old, new]).is_err());
+    }
+
+    #[test]
+    fn no_variant_changes_the_duration() {
+        let settings = settings_by_path(&fwit_plan::plan::preset_plan("quick").unwrap());
+        assert!(
+            settings.contains_key("load.entities") && !settings.contains_key("load.duration_s")
+        );
     }
 
     #[test]

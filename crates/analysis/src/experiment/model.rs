@@ -7,7 +7,8 @@ use fwit_plan::json;
 use fwit_plan::plan::name::GeneratedNameParts;
 use fwit_plan::plan::routing::{NOT_STICKY, STICKY};
 use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
-use fwit_plan::plan::settings::set_value_at_path;
+use fwit_plan::plan::set_value_at_path;
+use fwit_plan::plan::spellings::written_path;
 use fwit_plan::plan::{Plan, ROUTING_FIELDS, Routing};
 use fwit_quantities::units::Micros;
 use fwit_stats::design::draw_variant_order_for_pair;
@@ -108,7 +109,7 @@ impl Experiment {
         let plans = self.plans();
         let differ = plans.windows(2).any(|pair| pair[0].routing != pair[1].routing);
         !changed.is_empty()
-            && changed.iter().all(|path| ROUTING_FIELDS.contains(&path.as_str()))
+            && changed.iter().all(|path| ROUTING_FIELDS.contains(&&*written_path(path)))
             && plans.iter().all(|plan| plan.routing.is_stickiness())
             && (differ
                 || plans.iter().all(|plan| !plan.cluster.protocol.supports_leader_discovery()))
@@ -211,7 +212,7 @@ pub const MAX_VARIANTS: usize = 8;
 /// Fields that variants can't change: the experiment sets them itself, or changes would make the
 /// variants incomparable.
 pub(super) const FIXED_PLAN_PATHS: [&str; 6] =
-    ["format", "version", "seed", "load.warmup_s", "load.duration_s", "verify"];
+    ["format", "version", "seed", "load.warmup", "load.duration", "verify"];
 
 /// A change that cannot be applied.
 #[derive(Debug)]
@@ -227,7 +228,7 @@ pub(super) fn apply_changes_and_list_problems(
 ) -> Vec<InvalidChange> {
     let mut problems = Vec::new();
     for (path, value) in changes {
-        let problem = if FIXED_PLAN_PATHS.iter().any(|f| path == f) {
+        let problem = if FIXED_PLAN_PATHS.contains(&&*written_path(path)) {
             Some("is set by the experiment and can't differ between variants".to_string())
         } else {
             set_value_at_path(plan, path, value).err()
@@ -253,11 +254,11 @@ impl ExperimentFile {
 pub fn stickiness_experiment(plan: &Plan) -> ExperimentFile {
     let variant = |name: String, routing: &Routing| {
         let mut file = to_plan_file(plan);
-        let before = file.routing_fields();
+        let before = file.saved_routing_fields();
         file.set_routing(routing);
         // The first field spells the stickiness, and is always given.
-        let fields = file.routing_fields().into_iter().filter(|it| !before[1..].contains(it));
-        VariantSpec { name, changes: fields.map(|(path, value)| (path.into(), value)).collect() }
+        let fields = file.saved_routing_fields().into_iter().filter(|it| !before[1..].contains(it));
+        VariantSpec { name, changes: fields.collect() }
     };
     let other = match plan.routing.is_stickiness() {
         true => variant(STICKY.into(), &Routing::LEADER),

@@ -332,14 +332,14 @@ mod tests {
             "design.settle_s",
             "margins.p99",
             "arms.1.name",
-            "arms.1.load.entities",
+            "arms.1.load.clients",
             "arms.0.changes",
             "design.order",
         ] {
             assert!(reported.iter().any(|f| f == field), "{field} in {reported:?}");
         }
         file.base.load.timeout_ms = -1.0;
-        assert!(invalid_fields(&file).contains(&"base.load.timeout_ms".to_string()));
+        assert!(invalid_fields(&file).contains(&"base.load.timeout".to_string()));
     }
 
     #[test]

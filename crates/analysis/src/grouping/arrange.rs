@@ -31,6 +31,7 @@ impl Grouping {
         let labels = shortest_labels(runs, paths);
         let pattern_names = matched.map(|matched| matched.names).unwrap_or_default();
         let chosen_names = [&choice.across, &choice.by].map(|name| short_name_of_path(name));
+        let chosen_names = chosen_names.each_ref().map(String::as_str);
 
         let mut dimensions = find_dimensions(&GroupedFiles { runs, paths, matched, chosen_names });
         let repeats = take_repeats(&mut dimensions, &choice.repeats, runs);
@@ -222,7 +223,7 @@ fn describe_ignored_across(
     by: &Dimension,
     across: Option<&Dimension>,
 ) -> Option<String> {
-    let name = short_name_of_path(&choice.across);
+    let name = &*short_name_of_path(&choice.across);
     let is_followed = [NO_DIMENSION, ""].contains(&name)
         || across
             .is_some_and(|across| find_dimension(std::slice::from_ref(across), name).is_some());

@@ -264,8 +264,8 @@ fn names_of_single_runs(runs: &[&RunView], labels: &[String]) -> Vec<String> {
 pub(super) fn find_dimension<'a>(all: &'a [Dimension], name: &str) -> Option<&'a Dimension> {
     let names = [
         short_name_of_path(name),
-        &name.replacen("file", "name", 1),
-        &name.replacen("name", "file", 1),
+        name.replacen("file", "name", 1),
+        name.replacen("name", "file", 1),
     ];
     names.iter().find_map(|name| all.iter().find(|known| known.is_called(name)))
 }

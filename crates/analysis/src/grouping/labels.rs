@@ -255,7 +255,7 @@ mod tests {
             let mut run = sample_run_view("a", 1.0);
             run.file.name = name.to_string();
             run.file.concurrency.clients = *clients;
-            run.file.plan.disable_leader_stickiness = !is_sticky;
+            run.file.plan.sticky = *is_sticky;
             // Generated addresses differ whenever the number of clients does.
             run.file.plan.cluster.nodes[0].extra_addresses =
                 (0..clients / 6).map(|i| format!("http://{i}")).collect();

@@ -10,8 +10,8 @@ use fwit_run_file::text_format::format_count_with_noun;
 use crate::run::compare::{PlanDifference, diff_run_plans};
 use crate::run::view::{RunEndReason, RunView};
 
-const RATE_PATH: &str = "load.rate_per_s";
-const PROTOCOL_PATH: &str = "cluster.dialect";
+const RATE_PATH: &str = "load.rate";
+const PROTOCOL_PATH: &str = "cluster.protocol";
 
 /// The settings that differ, the load first. Faults are left out, because results report what was
 /// injected instead of what was planned.
@@ -154,8 +154,7 @@ fn describe_value(field: &str, label: &str, value: &str) -> Option<String> {
 }
 
 /// The clients and the duration are taken from the measurements instead.
-const IGNORED_PATHS: [&str; 4] =
-    ["load.entities", "load.duration_s", "version", "cluster.sim.leader"];
+const IGNORED_PATHS: [&str; 4] = ["load.clients", "load.duration", "version", "cluster.sim.leader"];
 const SEED_PATH: &str = "seed";
 const MIX_PREFIX: &str = "mix.";
 const FAULTS_PREFIX: &str = "chaos";
@@ -164,7 +163,7 @@ const SIMULATION_PREFIX: &str = "cluster.sim";
 
 /// Whether fwit derives a field from others. Extra addresses follow from the number of clients.
 pub fn is_generated_field(field: &str) -> bool {
-    field.starts_with("cluster.nodes.") && field.contains(".lanes")
+    field.starts_with("cluster.nodes.") && field.contains(".extra_addresses")
 }
 
 fn relevant_plan_differences(runs: &[&RunView]) -> Vec<PlanDifference> {

@@ -1,5 +1,6 @@
 //! What compared runs have in common, and in which settings they differ.
 
+use fwit_plan::plan::spellings::{saved_path, translate_value, written_path};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -53,9 +54,9 @@ pub fn find_control_run(runs: &[&RunView]) -> Option<ControlRun> {
 }
 
 /// One setting in which the plans differ.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PlanDifference {
-    /// Path in the plan file: `load.entities`.
+    /// Its path, with the manual's names: `load.clients`.
     pub field: String,
     /// One value per run, as JSON; a dash if the plan does not have it.
     pub values: Vec<String>,
@@ -64,6 +65,15 @@ pub struct PlanDifference {
 impl PlanDifference {
     /// The value of a plan that lacks the field.
     pub(crate) const ABSENT: &str = "–";
+}
+
+/// Programs get the name and the values that the field has in a file.
+impl Serialize for PlanDifference {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let values = self.values.iter().map(|value| translate_value(&self.field, value));
+        serde_json::json!({ "field": saved_path(&self.field), "values": Vec::from_iter(values) })
+            .serialize(serializer)
+    }
 }
 
 /// The settings in which the plans differ, except for their names.
@@ -85,9 +95,10 @@ fn diff_plan_fields(plans: &[&PlanFields]) -> Vec<PlanDifference> {
     let difference_in = |AlignedField { path, values }| {
         let values = || values.iter().map(|value| value.unwrap_or(PlanDifference::ABSENT));
         let differ = values().zip(values().skip(1)).any(|(a, b)| a != b);
-        (differ && !["name", "cleanup"].contains(&path)).then(|| PlanDifference {
-            field: path.into(),
-            values: values().map(String::from).collect(),
+        (differ && !["name", "cleanup"].contains(&path)).then(|| {
+            let field = written_path(path);
+            let values = values().map(|value| translate_value(&field, value).into()).collect();
+            PlanDifference { field, values }
         })
     };
     without_implied_differences(align_fields(plans).into_iter().filter_map(difference_in).collect())
@@ -107,7 +118,7 @@ fn without_implied_differences(mut all: Vec<PlanDifference>) -> Vec<PlanDifferen
     let nodes: Vec<String> = all
         .iter()
         .filter_map(|difference| difference.field.strip_suffix(".url"))
-        .map(|node| format!("{node}.lanes."))
+        .map(|node| format!("{node}.extra_addresses."))
         .collect();
     all.retain(|difference| !nodes.iter().any(|node| difference.field.starts_with(node)));
     all
@@ -142,11 +153,10 @@ mod tests {
         b.file.plan = serialization::to_plan_file(&plan);
         let differences = diff_run_plans(&[&a, &b]);
         let fields: Vec<_> = differences.iter().map(|d| d.field.as_str()).collect();
-        assert_eq!(
-            fields,
-            ["cluster.nodes.2.name", "cluster.nodes.2.url", "disable_leader_stickiness"]
-        );
-        assert_eq!(differences[2].values, ["false", "true"]);
+        assert_eq!(fields, ["cluster.nodes.2.name", "cluster.nodes.2.url", "sticky"]);
+        assert_eq!(differences[2].values, ["true", "false"]);
+        let for_programs = serde_json::json!({ "field": "disable_leader_stickiness", "values": ["false", "true"] });
+        assert_eq!(serde_json::json!(differences[2]), for_programs);
         assert_eq!(differences[0].values[1], "–");
     }
 

@@ -308,7 +308,7 @@ fn encode_link_at_resolution(
     let histograms: Vec<_> = all.map(EncodedHistogram::to_histogram).collect();
     let ends = choose_cell_boundaries(run, view, &histograms, cells_per_decade);
     let cells = CompactHistograms::new(&ends, &histograms);
-    let mut bare = run.clone();
+    let mut bare = RunFile { plan_source: None, ..run.clone() };
     let totals = compact::gather_counts(&mut bare, selection);
     let version = if totals.is_some() { VERSION_WITH_TOTALS } else { BASE_VERSION };
     bare.latency.iter_mut().for_each(|entry| entry.hist = EncodedHistogram::default());

@@ -136,7 +136,7 @@ fn responds_as_node(probe_result: &AddressProbeResult) -> bool {
 }
 
 /// A probe's result is sent to the page, and has the HTTP version only as its label.
-fn is_multiplexed(probe_result: &AddressProbeResult) -> bool {
+pub fn is_multiplexed(probe_result: &AddressProbeResult) -> bool {
     let versions = [HttpVersion::Http2, HttpVersion::Http3];
     versions.iter().any(|version| version.label() == probe_result.http_version)
 }
@@ -144,7 +144,7 @@ fn is_multiplexed(probe_result: &AddressProbeResult) -> bool {
 /// How many clients can send to one node at the same time. With leader-sticky clients, all of them
 /// use the leader. So do writes, which are redirected there. Otherwise, a node has the clients
 /// whose home it is. Homes are chosen at random, so this is 1.5 times the average.
-fn max_clients_per_node(plan: &Plan) -> u32 {
+pub fn max_clients_per_node(plan: &Plan) -> u32 {
     let all = plan.load.total_clients();
     let operations = plan.cluster.protocol.operations();
     let weighted = (0..operations.len()).filter(|op| plan.has_weight(*op));

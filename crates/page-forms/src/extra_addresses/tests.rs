@@ -1,7 +1,7 @@
 //! Unit tests of `extra_addresses`.
 
 use fwit_engine::diagnostics::connection_check::AddressProbeResult;
-use fwit_plan::plan::{BaseUrl, NodeDraft, preset_plan};
+use fwit_plan::plan::{BaseUrl, NodeEntry, preset_plan};
 
 use super::*;
 
@@ -50,35 +50,38 @@ fn run_mock_search(
 }
 
 fn extra_address_counts(draft: &PlanDraft) -> Vec<usize> {
-    draft.nodes.iter().map(|n| n.extra_addresses.split_whitespace().count()).collect()
+    draft.nodes().iter().map(|n| n.extra_addresses.len()).collect()
 }
 
 #[test]
 fn found_addresses_fill_the_form_and_track_client_count() {
     let mut draft = quick_preset_draft();
     let mut states = AddressSearchOutcomes::new();
-    draft.nodes[1].extra_addresses = "http://127.0.0.1:7102\nhttp://a.localhost:7102".into();
+    draft.set_field_text(
+        "cluster.nodes.1.extra_addresses",
+        "http://127.0.0.1:7102\nhttp://a.localhost:7102",
+    );
     assert!(run_mock_search(&mut draft, &mut states, AddressSearchTrigger::AddressEntered, true));
     assert_eq!(extra_address_counts(&draft), [9, 2, 9]);
-    assert_eq!(draft.nodes[0].extra_addresses.lines().last(), Some("http://l8.localhost:7101"));
+    assert_eq!(draft.nodes()[0].extra_addresses.last().unwrap(), "http://l8.localhost:7101");
     assert!(
         !run_mock_search(&mut draft, &mut states, AddressSearchTrigger::BeforeRun, true)
             && !adjust_found_address_count(&mut draft, &mut states)
     );
-    draft.set_field_text("load.entities", "20");
+    draft.set_field_text("load.clients", "20");
     assert!(adjust_found_address_count(&mut draft, &mut states));
     assert_eq!(extra_address_counts(&draft), [4, 2, 4]);
     // Extra addresses that were edited belong to the user.
-    draft.nodes[0].extra_addresses.push_str("\nhttp://other:1");
-    draft.set_field_text("load.entities", "6");
+    draft.edit_nodes(|nodes| nodes[0].extra_addresses.push("http://other:1".into()));
+    draft.set_field_text("load.clients", "6");
     assert!(adjust_found_address_count(&mut draft, &mut states));
     assert_eq!(extra_address_counts(&draft), [5, 2, 0]);
-    draft.set_field_text("load.entities", "1000");
+    draft.set_field_text("load.clients", "1000");
     adjust_found_address_count(&mut draft, &mut states);
     assert!(run_mock_search(&mut draft, &mut states, AddressSearchTrigger::AddressEntered, true));
     assert_eq!(extra_address_counts(&draft), [5, 2, 14]);
     // The button adjusts the addresses made by the page, and does not change those of the user.
-    draft.nodes[2].extra_addresses = "http://127.0.0.1:7103".into();
+    draft.set_field_text("cluster.nodes.2.extra_addresses", "http://127.0.0.1:7103");
     assert!(!run_mock_search(&mut draft, &mut states, AddressSearchTrigger::BeforeRun, true));
     assert!(run_mock_search(&mut draft, &mut states, AddressSearchTrigger::UserRequest, true));
     assert_eq!(extra_address_counts(&draft), [5, 2, 14]);
@@ -89,7 +92,7 @@ fn user_choice_prevents_automatic_search() {
     let mut draft = quick_preset_draft();
     let mut states = AddressSearchOutcomes::new();
     run_mock_search(&mut draft, &mut states, AddressSearchTrigger::AddressEntered, true);
-    draft.nodes[2].url = "http://10.0.0.1:1".into();
+    draft.edit_nodes(|nodes| nodes[2].url = "http://10.0.0.1:1".into());
     remove_extra_addresses(&mut draft, &mut states);
     assert_eq!(extra_address_counts(&draft), [1, 1, 0]);
     for trigger in [AddressSearchTrigger::AddressEntered, AddressSearchTrigger::BeforeRun] {
@@ -125,17 +128,19 @@ fn failed_search_is_retried_before_a_run() {
 #[test]
 fn addresses_of_a_loopback_node_are_valid_and_others_get_none() {
     let mut draft = quick_preset_draft();
-    let mut other = draft.nodes[0].clone();
-    other.extra_addresses.clone_from(&other.url);
+    let mut other = draft.nodes()[0].clone();
+    other.extra_addresses = vec![other.url.clone()];
     add_loopback_addresses(&mut other, LoopbackAliasKind::Addresses, 3);
-    assert_eq!(other.extra_addresses.lines().nth(1), Some("http://127.0.0.2:7101"));
+    assert_eq!(other.extra_addresses[1], "http://127.0.0.2:7101");
     let count = address_count_to_add(&draft);
-    draft.nodes.iter_mut().for_each(|n| add_loopback_addresses(n, LoopbackAliasKind::Names, count));
+    draft.edit_nodes(|nodes| {
+        nodes.iter_mut().for_each(|n| add_loopback_addresses(n, LoopbackAliasKind::Names, count));
+    });
     assert_eq!(extra_address_counts(&draft), [9, 9, 9]);
     assert!(draft.to_plan().is_ok());
-    let mut far = NodeDraft { url: "http://10.0.0.1:1".into(), ..NodeDraft::default() };
+    let mut far = NodeEntry { url: "http://10.0.0.1:1".into(), ..NodeEntry::default() };
     add_loopback_addresses(&mut far, LoopbackAliasKind::Names, 9);
-    assert!(far.extra_addresses.is_empty() && !can_add_loopback_addresses(&draft.nodes[0]));
+    assert!(far.extra_addresses.is_empty() && !can_add_loopback_addresses(&draft.nodes()[0]));
 }
 
 fn plan_with_nodes(node_count: usize) -> Plan {
@@ -161,7 +166,7 @@ fn groups_found_addresses_into_one_message() {
     let mut plan = plan_with_nodes(3);
     (0..3).for_each(|i| set_extra_addresses(&mut plan, i, 9));
     let addresses =
-        plan.cluster.nodes.iter().map(|n| (n.url.clone(), urls_to_lines(&n.extra_addresses)));
+        plan.cluster.nodes.iter().map(|n| (n.url.clone(), to_texts(&n.extra_addresses)));
     let found: AddressSearchOutcomes =
         addresses.map(|(url, text)| (url, AddressSearchOutcome::Found(text))).collect();
     let all = "9 addresses found for n1, n2 and n3: 54 connections each.";
@@ -226,4 +231,17 @@ fn a_higher_load_extends_only_generated_addresses() {
     let counts = Vec::from_iter(plan.cluster.nodes.iter().map(|node| node.extra_addresses.len()));
     assert_eq!(counts, [addresses_needed_per_node(&plan), 1, 0]);
     assert!(counts[0] >= 8);
+}
+
+#[test]
+fn too_few_connections_are_named_unless_the_page_will_add_addresses() {
+    let mut plan = quick_preset_draft().to_plan().unwrap();
+    let mut states = AddressSearchOutcomes::new();
+    let probes = crate::node_list::NodeProbeResults::default();
+    assert_eq!(describe_connection_shortage(&plan, &states, &probes), None);
+    mark_chosen_by_user(&mut states, &plan.cluster.nodes);
+    let text = describe_connection_shortage(&plan, &states, &probes).unwrap();
+    assert!(text.contains("6 connections to 127.0.0.1:7101 for up to 50 clients"), "{text}");
+    plan.load.clients = 6;
+    assert_eq!(describe_connection_shortage(&plan, &states, &probes), None);
 }

@@ -1,11 +1,12 @@
-use fwit_plan::plan::serialization::to_plan_file;
 use fwit_request_import::RequestOrder;
 use proptest::prelude::*;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::*;
 use crate::credentials::SingleUser;
-use crate::draft_yaml::{draft_to_yaml, read_edited_yaml};
+use crate::draft_yaml::read_plan_text;
+use crate::list_edits::{add_row, edit_row, set_in_order};
+use crate::literal_replacement::LiteralReplacement;
 use crate::request_rows::list_rows;
 use crate::target::Target;
 use crate::target::tests::target_with;
@@ -51,14 +52,13 @@ fn step(index: usize) -> RowId {
     RowId::Step { flow: 0, index }
 }
 
-fn change(draft: &mut PlanDraft, change: impl FnOnce(&mut RequestList)) {
-    let mut list = RequestList::from_draft(draft).unwrap();
-    change(&mut list);
-    list.write_to(draft);
+fn edit(draft: &mut PlanDraft, row: RowId, edit: RowEdit) {
+    edit_row(draft, row, edit).unwrap();
 }
 
-fn edit(draft: &mut PlanDraft, row: RowId, edit: RowEdit) {
-    change(draft, |list| list.edit_row(row, edit).unwrap());
+fn in_long_form(mut draft: PlanDraft) -> PlanDraft {
+    draft.edit(fwit_plan::plan::PlanDocument::use_long_form).unwrap();
+    draft
 }
 
 fn pick(pointer: &str, is_secret: bool) -> RowEdit {
@@ -91,7 +91,7 @@ fn clicks_in_responses_make_a_login_and_an_id() {
             "DELETE /v1/notes/{id}|50 % of the load. ID from POST /v1/new|"
         ]
     );
-    let login = parse_draft_protocol(&draft).unwrap().login.unwrap();
+    let login = draft.protocol_file().unwrap().login.clone().unwrap();
     assert_eq!(login.request.body, Some(json!({ "email": "${user}", "password": "${password}" })));
 }
 
@@ -99,11 +99,11 @@ fn clicks_in_responses_make_a_login_and_an_id() {
 fn edited_rows_of_a_mix_keep_their_ids_linked() {
     let mut draft = target_with("curl a:1/items --json '{}'\ncurl a:1/items/17").draft;
     let operation = |index| RowId::Request(RequestRole::Operation, index);
-    change(&mut draft, |list| assert_eq!(list.add_row(), operation(2)));
+    assert_eq!(add_row(&mut draft, None), Ok(operation(2)));
     edit(&mut draft, operation(2), RowEdit::Request(RequestField::Method, "DELETE".into()));
     edit(&mut draft, operation(2), RowEdit::Request(RequestField::Path, "/items/{id}".into()));
     assert_eq!(rows(&draft)[2], "DELETE /items/{id}|33 % of the load. ID from POST /items|");
-    assert_eq!(parse_draft_protocol(&draft).unwrap().operations[2].key, KeySelectionSpec::Forget);
+    assert_eq!(draft.protocol_file().unwrap().operations[2].key, KeySelectionSpec::Forget);
     edit(&mut draft, operation(0), RowEdit::Role(RequestRole::Setup));
     assert_eq!(
         rows(&draft)[..2],
@@ -150,10 +150,10 @@ fn an_edit_changes_one_step_and_a_renamed_capture_all_its_uses() {
 #[test]
 fn the_order_returns_and_a_risky_step_stays_off() {
     let mut draft = shop().draft;
-    change(&mut draft, |list| list.set_in_order(false));
+    set_in_order(&mut draft, false).unwrap();
     assert!(list_rows(&draft).pop().unwrap().needs_consent);
-    change(&mut draft, |list| list.set_in_order(true));
-    assert_eq!(draft, shop().draft);
+    set_in_order(&mut draft, true).unwrap();
+    assert_eq!(draft.to_plan(), shop().draft.to_plan());
 }
 
 #[test]
@@ -169,6 +169,7 @@ fn pasted_text_only_adds_and_uses_the_values_of_the_list() {
     }
     let added = ["POST /orders/${id}/pay||", "GET /me||"];
     assert_eq!(rows(&target.draft), [before, added.map(String::from).into()].concat());
+    assert!(target.draft.document().is_short());
     for row in &list_rows(&target.draft)[5..7] {
         assert_eq!(row.request.headers["Authorization"], "Bearer ${token}");
     }
@@ -196,9 +197,12 @@ fn a_typed_id_is_the_captured_one() {
 #[test]
 fn thresholds_follow_a_renamed_step() {
     let mut draft = shop().draft;
-    draft.thresholds = "post_orders.p95 < 1s\nabort: post_orders.errors < 1%\nerrors < 1%".into();
+    draft.set_field_text(
+        "thresholds",
+        "post_orders.p95 < 1s\nabort: post_orders.errors < 1%\nerrors < 1%",
+    );
     edit(&mut draft, step(0), RowEdit::Name("buy".into()));
-    assert_eq!(draft.thresholds, "buy.p95 < 1s\nabort: buy.errors < 1%\nerrors < 1%");
+    assert_eq!(draft.field_text("thresholds"), "buy.p95 < 1s\nabort: buy.errors < 1%\nerrors < 1%");
     edit(&mut draft, step(0), RowEdit::Request(RequestField::Path, "/carts".into()));
     draft.to_plan().unwrap();
 }
@@ -206,7 +210,7 @@ fn thresholds_follow_a_renamed_step() {
 #[test]
 fn a_repeated_header_is_an_error() {
     let headers = RowEdit::Request(RequestField::Headers, "X-A: 1\n\nx-a: 2".into());
-    let error = RequestList::from_draft(&shop().draft).unwrap().edit_row(step(0), headers);
+    let error = edit_row(&mut shop().draft, step(0), headers);
     assert!(error.unwrap_err().starts_with("“x-a” is there twice"));
 }
 
@@ -214,7 +218,7 @@ fn a_repeated_header_is_an_error() {
 fn rows_show_the_path_of_the_address_and_name_their_problems() {
     let mut draft = shop().draft;
     assert_eq!(crate::request_rows::common_base_path(&draft), "");
-    draft.nodes[0].url = "http://a:1/open/zzz".into();
+    draft.set_field_text("cluster.nodes", "http://a:1/open/zzz");
     assert_eq!(crate::request_rows::common_base_path(&draft), "/open/zzz");
 
     edit(&mut draft, step(0), RowEdit::Request(RequestField::Body, "${nothing(}".into()));
@@ -236,27 +240,22 @@ fn the_pasted_user_is_only_for_its_host() {
     assert!(user.to_data_file(&[own, other], "s").is_none());
 }
 
-/// The plan without the differences in spelling between the long and the short form.
-fn meaning(draft: &PlanDraft) -> Value {
-    let mut plan = to_plan_file(&draft.to_plan().unwrap());
-    let file = plan.cluster.custom.as_mut().unwrap();
-    let shared = std::mem::take(&mut file.headers);
-    let setup = file.client_setup.iter_mut().map(|step| &mut step.request);
-    for request in file.operations.iter_mut().map(|spec| &mut spec.request).chain(setup) {
-        let implied = request
-            .body
-            .as_ref()
-            .filter(|body| !body.is_string())
-            .map(|_| "application/json".into());
-        let kind =
-            request.content_type.take().or(implied).map(|kind| ("Content-Type".into(), kind));
-        request.headers =
-            kind.into_iter().chain(shared.clone()).chain(request.headers.clone()).collect();
-    }
-    file.operations.sort_by_key(|spec| spec.name.clone());
-    // The mix and the steps say what is off.
-    file.operations.iter_mut().for_each(|spec| spec.off_by_default = None);
-    json!(plan)
+/// What the rows of a valid plan send and expect. The two forms name and spell it differently.
+fn meaning(draft: &PlanDraft) -> Option<Vec<String>> {
+    draft.to_plan().ok()?;
+    let describe = |row: crate::request_rows::RequestRow| {
+        let request = json!(fwit_request_import::written_steps::write_request(&row.request));
+        let sorted = BTreeMap::from_iter(request.as_object().unwrap());
+        let checks = (&row.expected_status, &row.expected_text, &row.captures);
+        format!(
+            "{} {} {} {} {checks:?}",
+            json!(sorted),
+            row.id.role().label(),
+            row.is_on,
+            row.pause
+        )
+    };
+    Some(list_rows(draft).into_iter().map(describe).collect())
 }
 
 fn any_edit() -> impl Strategy<Value = RowEdit> {
@@ -276,6 +275,8 @@ fn any_edit() -> impl Strategy<Value = RowEdit> {
         any::<bool>().prop_map(RowEdit::Switch),
         (0..4_usize).prop_map(RowEdit::Move),
         Just(RowEdit::Remove),
+        "GET|POST|PUT".prop_map(|method| RowEdit::Request(RequestField::Method, method)),
+        Just(RowEdit::RemoveCapture("id".into())),
     ]
 }
 
@@ -291,13 +292,12 @@ proptest! {
         };
         for (index, row_edit) in edits {
             let (rows, mut edited) = (list_rows(&draft), draft.clone());
-            edit(&mut edited, rows[index % rows.len()].id, row_edit);
-            if edited.to_plan().is_ok() {
+            if edit_row(&mut edited, rows[index % rows.len()].id, row_edit).is_ok() && edited.to_plan().is_ok() {
                 draft = edited;
             }
         }
-        let read = read_edited_yaml(&draft, &draft_to_yaml(&draft)).unwrap();
-        prop_assert_eq!(meaning(&read), meaning(&draft));
+        let read = read_plan_text(&draft.document().to_yaml()).unwrap();
+        prop_assert_eq!(read.to_plan(), draft.to_plan());
 
         // Entering again what a row shows changes nothing, except that a repeated step gets its own name.
         let rows = list_rows(&draft);
@@ -310,10 +310,126 @@ proptest! {
             prop_assert_eq!(&entered, &draft);
         }
     }
+
+    #[test]
+    fn an_edit_has_the_same_effect_in_both_forms(is_shop: bool, edits in prop::collection::vec((0..8_usize, any_edit()), 1..6)) {
+        let mut short = if is_shop { shop().draft } else { target_with(PLANS[0]).draft };
+        for (index, row_edit) in edits {
+            let rows = list_rows(&short);
+            let mut edited = [short.clone(), in_long_form(short.clone())];
+            let [of_short, of_long] = edited.each_mut().map(|draft| {
+                edit_row(draft, rows[index % rows.len()].id, row_edit.clone()).ok().and_then(|()| meaning(draft))
+            });
+            prop_assert_eq!(&of_short, &of_long);
+            if of_short.is_some() {
+                short = edited[0].clone();
+            }
+        }
+    }
 }
 
 #[test]
 fn an_imported_flow_is_edited_in_the_short_form() {
-    let yaml = draft_to_yaml(&shop().draft);
+    let yaml = shop().draft.document().to_yaml();
     assert!(yaml.contains("steps:\n  - post: /orders"), "{yaml}");
+}
+
+const FLOWS: &str = "url: http://a:1
+flows:
+  browse:
+    weight: 9
+    headers:
+      X-Client: editor
+    steps:
+      - get: /a
+      - get: /a?page=2
+  buy:
+    steps:
+      - post: /b
+        form: {q: a b}
+thresholds:
+  - get_a_2.p95 < 1s
+";
+
+#[test]
+fn an_edit_changes_only_its_own_lines() {
+    let in_buy = RowId::Step { flow: 1, index: 0 };
+    let request = |field, text: &str| RowEdit::Request(field, text.into());
+    for (row, row_edit, changes) in [
+        (in_buy, request(RequestField::Method, "PUT"), &[("post:", "put:")][..]),
+        (in_buy, request(RequestField::Body, "q=c"), &[("a b", "c")]),
+        (
+            step(0),
+            request(RequestField::Headers, "X-Client: editor\nA: b"),
+            &[("/a\n", "/a\n        headers: {A: b}\n")],
+        ),
+        (
+            step(1),
+            RowEdit::Move(0),
+            &[("/a\n      - get: /a?page=2", "/a?page=2\n      - get: /a"), ("get_a_2", "get_a")],
+        ),
+        (
+            step(1),
+            RowEdit::MoveToFlow(1),
+            &[("      - get: /a?page=2\n", ""), ("b}\n", "b}\n      - get: /a?page=2\n")],
+        ),
+    ] {
+        let mut draft = target_with(FLOWS).draft;
+        edit(&mut draft, row, row_edit);
+        let expected =
+            changes.iter().fold(FLOWS.to_owned(), |text, (from, to)| text.replace(from, to));
+        assert_eq!(draft.document(), read_plan_text(&expected).unwrap().document());
+    }
+}
+
+#[test]
+fn flows_get_their_weights_back_with_their_order() {
+    let mut draft = target_with(FLOWS).draft;
+    let before = draft.to_plan();
+    for is_in_order in [false, true] {
+        set_in_order(&mut draft, is_in_order).unwrap();
+    }
+    assert_eq!(draft.to_plan(), before);
+}
+
+#[test]
+fn a_request_is_added_to_the_flow_of_the_open_row() {
+    let short = target_with(FLOWS).draft;
+    for mut draft in [short.clone(), in_long_form(short)] {
+        assert_eq!(add_row(&mut draft, Some(step(0))), Ok(step(2)));
+        assert_eq!(add_row(&mut draft, None), Ok(RowId::Step { flow: 1, index: 1 }));
+    }
+}
+
+#[test]
+fn a_captured_value_can_replace_the_recorded_one() {
+    let mut target = target_with("");
+    let call = |rest| format!("\ncurl -H 'Authorization: Bearer 0ld-t0ken' a:1{rest}");
+    let login = r#"curl a:1/login --json '{"user":"me","password":"pw"}'"#;
+    let text = [login.into(), call("/orders --json '{}'"), call("/orders/17?n=170")].concat();
+    target.apply_text(&text, &[], RequestOrder::Kept).unwrap();
+    let mut draft = target.draft;
+    assert_eq!(draft.protocol_file().unwrap().cookies, None);
+
+    // The import has linked this ID itself.
+    edit(&mut draft, step(1), RowEdit::Request(RequestField::Path, "/orders/17?n=170".into()));
+    edit(&mut draft, step(0), RowEdit::RemoveCapture("order_id".into()));
+
+    let login = RowId::Request(RequestRole::ClientSetup, 0);
+    for (row, pointer, name, label) in [
+        (login, "/token", "token", "Replace the pasted token by ${token} in 2 later steps"),
+        (step(0), "/id", "order", "Replace 17 by ${order} in 1 later step"),
+    ] {
+        edit(&mut draft, row, pick(pointer, false));
+        let offer = LiteralReplacement::find(&draft, row, name, "18").unwrap();
+        assert_eq!(offer.label, label);
+        offer.apply(&mut draft).unwrap();
+        assert_eq!(LiteralReplacement::find(&draft, row, name, "18"), None);
+    }
+    let last = list_rows(&draft).pop().unwrap().request;
+    assert_eq!(
+        [&last.path, &last.headers["Authorization"]],
+        ["/orders/${order}?n=170", "Bearer ${token}"]
+    );
+    assert!(draft.document().is_short() && !crate::credentials::expects_key(&draft));
 }

@@ -1,379 +1,413 @@
-//! The unparsed contents of the plan form. All fields are validated together, so that every invalid
-//! one can be marked at once.
+//! What the page's form edits: a plan's document, and the texts in its fields.
+//!
+//! Fields are read from the expanded document, and written into the document itself.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::fields::{
-    CLOSED_MODEL, OPEN_MODEL, PlanField, ROUTING_FIELDS, find_plan_field, scalar_fields,
-};
-use super::file::{ClusterSection, FlowLoadEntry, LoadSection, NodeEntry, PlanFile, StageEntry};
+use super::fields::{CLOSED_MODEL, OPEN_MODEL, PlanFieldKind, find_plan_field, scalar_fields};
+use super::file::{NodeEntry, PlanFile, StageEntry};
+use super::name::GeneratedNameParts;
 use super::routing::Routing;
+use super::serialization::document::describe_problems;
+use super::spellings::{to_pointer, to_written_json};
 use super::split::check_rate_per_part;
-use super::{
-    DataFileEntry, Plan, SimCluster, ValidationProblem, serialization, sim_node_index, stages,
-    validate_plan,
-};
-use crate::json::to_pretty_string;
+use super::{Plan, PlanDocument, PlanSource, SimCluster, ValidationProblem, stages, validate_plan};
+use crate::json::{parse_json, to_pretty_string};
 use crate::protocol::file::ProtocolFile;
-use crate::protocol::{CUSTOM_PROTOCOL, Protocol, SIMULATED_PROTOCOL, built_in_protocol};
+use crate::protocol::{CUSTOM_PROTOCOL, Protocol, built_in_protocol, compile_protocol};
 
 pub const KEY_PER_CLIENT_FIELD: &str = "key_per_client";
+const MODEL_FIELD: &str = "load.model";
+const STAGES_FIELD: &str = "load.stages";
 
 /// The faults that the native engine injects by command, and whether each can be undone.
 pub type NativeFaults = BTreeMap<String, bool>;
 
-/// The form's fields as typed. Problems refer to fields by their paths in the plan file.
+/// Its document can always be expanded, but need not be a valid plan. Problems have the paths of the
+/// long form.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PlanDraft {
-    pub name: String,
-    /// Whether the name follows the settings, as it does until the user types one.
-    #[serde(default)]
-    pub has_automatic_name: bool,
-    #[serde(rename = "dialect")]
-    pub protocol: String,
-    pub nodes: Vec<NodeDraft>,
-    /// Origins besides the nodes' own to which the API key may be sent, one per line.
-    pub trusted_origins: String,
-    /// The simulated cluster's parameters as JSON; used if the protocol is `sim`.
-    pub sim: String,
-    /// The plan's own protocol as JSON; used if the protocol is `custom`.
-    pub custom: String,
-    /// Operation and weight.
-    pub mix: Vec<(String, String)>,
-    /// Stickiness is kept while the protocol has no leader, and has no effect then.
-    #[serde(default)]
-    pub routing: Routing,
-    /// `0→50 in 30s, 50 for 2m`; empty for a constant load.
-    pub stages: String,
-    /// By name, the flows with a load of their own. They are edited in YAML.
-    #[serde(default)]
-    pub flow_loads: BTreeMap<String, FlowLoadEntry>,
-    /// One condition per line.
-    pub thresholds: String,
-    /// One action per line.
-    pub chaos: String,
-    /// The data files, by their names in the protocol.
-    pub data: BTreeMap<String, DataFileEntry>,
+    #[serde(rename = "document")]
+    contents: Arc<Contents>,
+    /// By the paths of their fields.
+    typed: BTreeMap<String, TypedText>,
     /// `None` if a browser sends the load.
     #[serde(skip)]
     pub native: Option<NativeFaults>,
-    /// The other fields, which have a single value, by their paths.
-    #[serde(deserialize_with = "deserialize_texts")]
-    texts: BTreeMap<String, String>,
 }
 
-/// One node in the form.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct NodeDraft {
-    pub name: String,
-    pub url: String,
-    /// One address per line.
-    #[serde(rename = "lanes")]
-    pub extra_addresses: String,
-    #[serde(default)]
-    pub raft: Option<String>,
-    pub admin: Option<String>,
+/// The text in a field, such as `1,5 min`. It lapses when anything else changes the field.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct TypedText {
+    text: String,
+    /// The field's value since it was typed.
+    value: Value,
+    /// Why the text is not in the document.
+    problem: Option<String>,
+}
+
+/// A document, and what follows from it.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(try_from = "PlanDocument", into = "PlanDocument")]
+struct Contents {
+    document: PlanDocument,
+    file: PlanFile,
+    /// The file without its protocol, in the manual's names.
+    settings: Value,
+    plan: OnceLock<Result<Plan, Vec<ValidationProblem>>>,
+    /// `None` if it has no secrets.
+    masked: OnceLock<Option<Arc<Contents>>>,
+}
+
+impl Contents {
+    fn new(document: PlanDocument, mut file: PlanFile) -> Contents {
+        for (index, node) in file.cluster.nodes.iter_mut().enumerate() {
+            if node.name.trim().is_empty() {
+                node.name = format!("n{}", index + 1);
+            }
+        }
+        let weights = Value::from_iter(file.weights());
+        let protocol = file.cluster.custom.take();
+        let mut settings = to_written_json(&file);
+        settings["mix"] = weights;
+        file.cluster.custom = protocol;
+        Contents { document, file, settings, plan: OnceLock::new(), masked: OnceLock::new() }
+    }
+
+    fn value_of(&self, path: &str) -> &Value {
+        self.settings.pointer(&to_pointer(path)).unwrap_or(&Value::Null)
+    }
+
+    fn plan(&self) -> &Result<Plan, Vec<ValidationProblem>> {
+        self.plan.get_or_init(|| {
+            let source = PlanSource::new(Some(self.document.clone()));
+            let mut plan = Plan { source, ..validate_plan(&self.file)? };
+            if plan.name.is_empty() {
+                plan.name = match plan.cluster.protocol.sends_status_requests() {
+                    true => GeneratedNameParts::from_plan(&plan).name(),
+                    false => plan.name_from_urls(),
+                };
+            }
+            Ok(plan)
+        })
+    }
+}
+
+impl TryFrom<PlanDocument> for Contents {
+    type Error = String;
+
+    fn try_from(document: PlanDocument) -> Result<Contents, String> {
+        let file = document.expand().map_err(describe_problems)?;
+        Ok(Contents::new(document, file))
+    }
+}
+
+impl From<Contents> for PlanDocument {
+    fn from(contents: Contents) -> PlanDocument {
+        contents.document
+    }
+}
+
+impl Default for Contents {
+    fn default() -> Contents {
+        let document = PlanDocument::default();
+        let file = document.expand().unwrap_or_default();
+        Contents::new(document, file)
+    }
+}
+
+impl PartialEq for Contents {
+    fn eq(&self, other: &Contents) -> bool {
+        // The order of the flows decides the names of their steps.
+        self.document == other.document && self.file == other.file
+    }
 }
 
 impl PlanDraft {
-    /// The text of a field, as shown in the form.
-    pub fn field_text(&self, path: &str) -> Option<String> {
-        if path == "cluster.nodes" {
-            let node = |node: &NodeDraft| match node.name.as_str() {
-                "" => node.url.clone(),
-                name => format!("{name}={}", node.url),
-            };
-            return Some(self.nodes.iter().map(node).collect::<Vec<_>>().join(", "));
+    /// Without a name of its own, a document is named after its settings.
+    pub fn from_plan(plan: &Plan) -> PlanDraft {
+        let mut document = plan.to_document();
+        if plan.has_automatic_name() {
+            document.remove("name");
         }
-        let weight = |op| Some(&self.mix.iter().find(|(name, _)| name == op)?.1);
-        match path.strip_prefix("mix.") {
-            Some(op) => weight(op).cloned(),
-            None if path == "name" => Some(self.name.clone()),
-            None => self.texts.get(path).cloned(),
+        let contents = Contents::try_from(document).unwrap_or_default();
+        PlanDraft { contents: Arc::new(contents), typed: BTreeMap::new(), native: None }
+    }
+
+    pub fn document(&self) -> &PlanDocument {
+        &self.contents.document
+    }
+
+    /// The expanded document. Every node has a name.
+    pub fn file(&self) -> &PlanFile {
+        &self.contents.file
+    }
+
+    /// # Errors
+    /// The edit has failed, or the document can't be expanded after it. Nothing has changed then.
+    pub fn edit(
+        &mut self,
+        edit: impl FnOnce(&mut PlanDocument) -> Result<(), String>,
+    ) -> Result<(), String> {
+        let mut document = self.document().clone();
+        edit(&mut document)?;
+        let contents = Contents::try_from(document)?;
+        // An emptied name gives way to the automatic one.
+        self.typed.retain(|path, typed| {
+            *contents.value_of(path) == typed.value && (path != "name" || !typed.text.is_empty())
+        });
+        self.contents = Arc::new(contents);
+        Ok(())
+    }
+
+    /// For an edit after which the document can certainly be expanded.
+    fn edit_with_valid_types(&mut self, edit: impl FnOnce(&mut PlanDocument)) {
+        drop(self.edit(|document| {
+            edit(document);
+            Ok(())
+        }));
+    }
+
+    /// Sets a field to a value of its type. Null removes it.
+    pub fn set(&mut self, path: &str, value: impl Serialize) {
+        self.edit_with_valid_types(|document| drop(document.set(path, json!(value))));
+    }
+
+    pub fn nodes(&self) -> &[NodeEntry] {
+        &self.file().cluster.nodes
+    }
+
+    pub fn edit_nodes(&mut self, edit: impl FnOnce(&mut Vec<NodeEntry>)) {
+        let mut nodes = self.nodes().to_vec();
+        edit(&mut nodes);
+        if nodes != self.nodes() {
+            self.edit_with_valid_types(|document| document.set_nodes(&nodes));
         }
     }
 
-    /// Changes the text of a field that has a single value.
-    pub fn set_field_text(&mut self, path: &str, text: impl Into<String>) {
-        let text = text.into();
-        if path == "name" {
-            self.has_automatic_name = text.trim().is_empty();
-        }
-        let slot = match path.strip_prefix("mix.") {
-            Some(op) => self.mix.iter_mut().find(|(name, _)| name == op).map(|(_, weight)| weight),
-            None if path == "name" => Some(&mut self.name),
-            None => self.texts.get_mut(path),
-        };
-        if let Some(slot) = slot {
-            *slot = text;
-        }
+    pub fn set_routing(&mut self, routing: &Routing) {
+        self.edit_with_valid_types(|document| document.set_routing(routing));
     }
 
-    /// Whether the load has the open model.
-    pub fn is_open_model(&self) -> bool {
-        self.load_model() == OPEN_MODEL
+    /// The name of the protocol.
+    pub fn protocol(&self) -> &str {
+        &self.file().cluster.protocol
     }
 
-    pub fn load_model(&self) -> &str {
-        self.texts.get("load.model").map_or(CLOSED_MODEL, String::as_str)
-    }
-
-    /// Whether a switch is on.
-    pub fn is_switch_on(&self, path: &str) -> bool {
-        self.texts.get(path).is_some_and(|text| text == "true")
-    }
-
-    /// Whether it describes a simulated cluster.
-    pub fn is_simulated(&self) -> bool {
-        self.protocol == SIMULATED_PROTOCOL
+    /// The plan's own requests; `None` for a built-in protocol.
+    pub fn protocol_file(&self) -> Option<&ProtocolFile> {
+        self.file().cluster.custom.as_ref()
     }
 
     /// The protocol that it refers to, if that is valid.
     pub fn resolve_protocol(&self) -> Option<Arc<Protocol>> {
-        if self.protocol == CUSTOM_PROTOCOL {
-            return crate::protocol::parse_protocol(CUSTOM_PROTOCOL, &self.custom)
-                .ok()
-                .map(Arc::new);
+        match (self.protocol_file(), self.contents.plan()) {
+            (None, _) => built_in_protocol(self.protocol()),
+            (Some(_), Ok(plan)) => Some(plan.cluster.protocol.clone()),
+            (Some(file), Err(_)) => {
+                compile_protocol(CUSTOM_PROTOCOL, file.clone()).ok().map(Arc::new)
+            }
         }
-        built_in_protocol(&self.protocol)
     }
 
-    /// The form for a plan.
-    pub fn from_plan(plan: &Plan) -> PlanDraft {
-        let file = serialization::to_plan_file(plan);
-        let texts = scalar_field_texts(&file);
-        // A simulated cluster determines its nodes. They are only listed if the plan uses some of
-        // them.
-        let nodes_are_implied =
-            plan.cluster.sim.as_ref().is_some_and(|sim| sim.to_plan_nodes() == plan.cluster.nodes);
-        let routing = if file.has_routing() { plan.routing.clone() } else { Routing::LEADER };
-        let nodes = if nodes_are_implied { Vec::new() } else { file.cluster.nodes };
-        let mut draft = PlanDraft {
-            name: file.name,
-            has_automatic_name: plan.has_automatic_name(),
-            protocol: file.cluster.protocol,
-            nodes: nodes.into_iter().map(NodeDraft::from_entry).collect(),
-            trusted_origins: file.cluster.trusted_origins.join("\n"),
-            sim: file.cluster.sim.as_ref().map(sim_cluster_to_json).unwrap_or_default(),
-            custom: file.cluster.custom.as_ref().map(to_pretty_string).unwrap_or_default(),
-            mix: plan.mix.iter().map(|(op, weight)| (op.clone(), weight.to_string())).collect(),
-            routing,
-            stages: stages::format_stages(&plan.load.stages),
-            flow_loads: file.load.flows,
-            thresholds: file.thresholds.join("\n"),
-            data: file.data,
-            native: None,
-            chaos: file.chaos.as_deref().unwrap_or_default().join("\n"),
-            texts,
+    pub fn is_simulated(&self) -> bool {
+        self.file().is_simulated()
+    }
+
+    pub fn is_open_model(&self) -> bool {
+        self.file().load.is_open()
+    }
+
+    pub fn load_model(&self) -> &str {
+        if self.is_open_model() { OPEN_MODEL } else { CLOSED_MODEL }
+    }
+
+    pub fn is_switch_on(&self, path: &str) -> bool {
+        self.field_text(path) == "true"
+    }
+
+    /// The text that the form shows in a field.
+    pub fn field_text(&self, path: &str) -> String {
+        self.typed.get(path).map_or_else(|| self.value_text(path), |typed| typed.text.clone())
+    }
+
+    /// The text of the value that a field has in the document, or by default.
+    pub fn value_text(&self, path: &str) -> String {
+        let file = self.file();
+        match (path, self.contents.value_of(path)) {
+            ("name", _) if file.name.is_empty() => {
+                self.contents.plan().as_ref().map(|plan| plan.name.clone()).unwrap_or_default()
+            }
+            (STAGES_FIELD, _) => stages::format_stage_entries(&file.load),
+            ("cluster.sim", _) => {
+                file.cluster.sim.as_ref().map(to_pretty_string).unwrap_or_default()
+            }
+            // A fixed rate that is chosen in the form means the same as `--rate`.
+            ("load.arrivals", _) if !self.is_open_model() => "constant".into(),
+            (_, Value::Null) => find_plan_field(path).map_or("", |field| field.default).into(),
+            (_, Value::Array(lines)) => Vec::from_iter(lines.iter().map(scalar_text)).join("\n"),
+            (_, value) => scalar_text(value),
+        }
+    }
+
+    /// Writes the text's value into the document. A text that has none is a problem of the draft.
+    pub fn set_field_text(&mut self, path: &str, text: impl Into<String>) {
+        let text = text.into();
+        let problem = self.write_text(path, &text).err();
+        let value = self.contents.value_of(path).clone();
+        self.typed.insert(path.into(), TypedText { text, value, problem });
+    }
+
+    fn write_text(&mut self, path: &str, text: &str) -> Result<(), String> {
+        let words = || Vec::from_iter(text.split_whitespace().map(String::from));
+        let list = |items: Vec<Value>| if items.is_empty() { Value::Null } else { items.into() };
+        let value = match Vec::from_iter(path.split('.'))[..] {
+            ["cluster", "nodes", index, field] => {
+                let optional = || Some(text.trim().to_owned()).filter(|text| !text.is_empty());
+                self.edit_nodes(|nodes| {
+                    let node = index.parse().ok().and_then(|index: usize| nodes.get_mut(index));
+                    node.into_iter().for_each(|node| match field {
+                        "name" => node.name = text.into(),
+                        "raft" => node.raft = optional(),
+                        "admin" => node.admin = optional(),
+                        _ => node.extra_addresses = words(),
+                    });
+                });
+                return Ok(());
+            }
+            ["load", "model"] => return self.switch_model(text),
+            ["load", "stages"] => {
+                let stages = stages::parse_stages(text)?;
+                let entry = |stage| json!(StageEntry::from_stage(stage, self.is_open_model()));
+                list(stages.iter().map(entry).collect())
+            }
+            // Empty lines stay, because problems name their line.
+            ["thresholds" | "chaos"] => list(text.trim_end().lines().map(Value::from).collect()),
+            ["cluster", "trusted_origins"] => list(words().into_iter().map(Value::from).collect()),
+            ["cluster", "sim"] if text.trim().is_empty() => Value::Null,
+            ["cluster", "sim"] => json!(
+                parse_json::<SimCluster>(text.as_bytes())
+                    .map_err(|error| format!("can't be read: {error}"))?
+            ),
+            _ => {
+                let field = find_plan_field(path).ok_or("is not a field")?;
+                // It applies again when the user returns to the other model.
+                if !field.applies_to_model(self.load_model()) {
+                    return Ok(());
+                }
+                let value = field.parse_value(text)?;
+                let is_left_out = field.kind == PlanFieldKind::Switch && text == field.default
+                    || field.kind == PlanFieldKind::Text && text.trim().is_empty();
+                if is_left_out { Value::Null } else { value }
+            }
         };
-        // A fixed rate that is chosen in the form means the same as `--rate`.
-        if !draft.is_open_model() {
-            draft.set_field_text("load.arrivals", "constant");
-        }
-        draft
+        let is_unchanged = value.is_null() && self.contents.value_of(path).is_null();
+        self.edit(|document| if is_unchanged { Ok(()) } else { document.set(path, value) })
     }
 
-    /// Adjusts the mix to the protocol's operations. Operations that remain keep their weights, as
-    /// does one that is being renamed. New ones get the weight 1. If the protocol is invalid,
-    /// nothing changes.
-    fn sync_mix_with_protocol(&mut self) {
+    /// The fields of each model keep their texts, and the stages their levels.
+    fn switch_model(&mut self, model: &str) -> Result<(), String> {
+        let of_models = scalar_fields().filter(|field| field.model.is_some());
+        let paths = of_models.map(|field| &*field.path).chain([STAGES_FIELD]);
+        let texts = Vec::from_iter(paths.map(|path| (path, self.field_text(path))));
+        self.edit(|document| {
+            texts.iter().for_each(|(path, _)| document.remove(path));
+            document.set(MODEL_FIELD, json!((model == OPEN_MODEL).then_some(model)))
+        })?;
+        for (path, text) in texts {
+            self.typed.remove(path);
+            if self.value_text(path) != text {
+                self.set_field_text(path, text);
+            }
+        }
+        Ok(())
+    }
+
+    /// Enters the texts that the user has typed into `other`, except those about its nodes and
+    /// requests.
+    pub fn adopt_typed_settings(&mut self, other: &PlanDraft) {
+        let mut texts = Vec::from_iter(&other.typed);
+        texts.sort_by_key(|(path, _)| *path != MODEL_FIELD);
+        for (path, TypedText { text, .. }) in texts {
+            let is_of_requests = ["cluster.", "mix."].iter().any(|start| path.starts_with(start));
+            if !is_of_requests && self.field_text(path) != *text {
+                self.set_field_text(path, text);
+            }
+        }
+    }
+
+    /// Turns off the features that its protocol lacks, and forgets the data files that it does not use.
+    pub fn adapt_to_protocol(&mut self) {
         let Some(protocol) = self.resolve_protocol() else { return };
-        let old = std::mem::take(&mut self.mix);
-        let defaults = protocol.source_file().default_mix();
-        let same_count = old.len() == defaults.len();
-        let with_weight = |(index, (name, default)): (usize, (String, u32))| {
-            let known = old.iter().find(|(other, _)| *other == name);
-            let known = known.or_else(|| old.get(index).filter(|_| same_count && default > 0));
-            (name, known.map_or_else(|| default.to_string(), |(_, weight)| weight.clone()))
-        };
-        self.mix = defaults.into_iter().enumerate().map(with_weight).collect();
-    }
-
-    /// Like [`PlanDraft::sync_mix_with_protocol`], for when the user has chosen another protocol.
-    /// Also turns off the features that the protocol lacks.
-    pub fn adapt_to_new_protocol(&mut self) {
-        self.sync_mix_with_protocol();
-        if self.resolve_protocol().is_some_and(|protocol| !protocol.supports_event_subscriptions())
-        {
-            self.set_field_text("subscribers", "0");
-        }
-        if self.resolve_protocol().is_some_and(|protocol| protocol.preload_operation().is_none()) {
-            self.set_field_text("keys.preload", "false");
-        }
-        if self.resolve_protocol().is_some_and(|protocol| !protocol.supports_leader_discovery())
-            && self.routing.needs_leader()
-            && !self.routing.is_stickiness()
-        {
-            self.routing = Routing::LEADER;
-        }
-        if !self.offers_key_per_client() {
-            self.set_field_text(KEY_PER_CLIENT_FIELD, "false");
-        }
-    }
-
-    fn offers_key_per_client(&self) -> bool {
-        self.resolve_protocol()
-            .is_some_and(|protocol| crate::protocol::with_key_per_client(&protocol).is_some())
-    }
-
-    /// That of its plan, even if some fields are invalid. `None` if clients have no choice.
-    pub fn routing_label(&self) -> Option<String> {
-        let file = self.to_plan_file(&mut Vec::new());
-        let file = file.with_defaults();
-        file.has_routing().then(|| file.routing_label())
-    }
-
-    /// Parses and validates the form's contents.
-    pub fn to_plan(&self) -> Result<Plan, Vec<ValidationProblem>> {
-        let mut problems = Vec::new();
-        let file = self.to_plan_file(&mut problems);
-        let unparsed_fields: Vec<String> =
-            problems.iter().map(|p: &ValidationProblem| p.field.clone()).collect();
-        match validate_plan(&file) {
-            Ok(plan) => {
-                let commands = self.native.as_ref().filter(|_| !self.is_simulated());
-                problems
-                    .extend(plan.unsupported_fault_problems(|name| commands?.get(name).copied()));
-                if let Err(error) = check_rate_per_part(&plan, 1) {
-                    problems.push(ValidationProblem::new("load.rate_per_s", error.to_string()));
-                }
-                if self.native.is_none() {
-                    problems.extend(plan.browser_problems());
-                }
-                if problems.is_empty() { Ok(plan) } else { Err(problems) }
-            }
-            Err(more) => {
-                // A field that could not be parsed has a replacement value in the file. Problems of
-                // that value are not reported.
-                problems.extend(more.into_iter().filter(|p| !unparsed_fields.contains(&p.field)));
-                Err(problems)
+        let routing = self.file().routing();
+        let has_keys_per_client = crate::protocol::with_key_per_client(&protocol).is_some();
+        let supported = [
+            ("subscribers", protocol.supports_event_subscriptions()),
+            ("keys.preload", protocol.preload_operation().is_some()),
+            (KEY_PER_CLIENT_FIELD, has_keys_per_client),
+        ];
+        for (path, is_supported) in supported {
+            if !is_supported && self.document().get(path).is_some() {
+                self.set(path, Value::Null);
             }
         }
+        for name in Vec::from_iter(self.file().data.keys().cloned()) {
+            if !protocol.data_file_names().contains(name.as_str()) {
+                self.set(&format!("data.{name}"), Value::Null);
+            }
+        }
+        if !self.file().has_leader() && (routing.needs_leader() || routing.is_stickiness()) {
+            self.set_routing(&Routing::HOME);
+        }
     }
 
-    /// A text that can't be parsed adds a problem, and its field gets a replacement value.
-    pub(super) fn to_plan_file(&self, problems: &mut Vec<ValidationProblem>) -> PlanFile {
-        let mut parser = DraftFieldParser { problems };
-        let mix = self.parse_mix(&mut parser);
-        let cluster = self.parse_cluster(&mut parser);
-        let stages = parser.parse_stages(&self.stages, self.is_open_model());
-        let has_chaos = !self.chaos.trim().is_empty();
-        // The draft keeps the load of a flow that is gone, in case an edit brings the flow back.
-        let mut flows = self.flow_loads.clone();
-        flows.retain(|name, _| {
-            cluster.custom.as_ref().is_some_and(|it| it.flows.contains_key(name))
+    /// What the browser may store. The user is asked for the secrets before anything is sent.
+    #[must_use]
+    pub fn without_secrets(&self) -> PlanDraft {
+        let masked = self.contents.masked.get_or_init(|| {
+            let document = self.document().without_secrets(&[]);
+            (document != *self.document())
+                .then(|| Arc::new(Contents::try_from(document).unwrap_or_default()))
         });
-        let mut file = PlanFile {
-            name: self.name.clone(),
-            cluster,
-            load: LoadSection { stages, flows, ..LoadSection::default() },
-            mix,
-            chaos: has_chaos.then(|| self.chaos.lines().map(ToString::to_string).collect()),
-            thresholds: self.thresholds.lines().map(ToString::to_string).collect(),
-            data: self.used_data_entries(),
-            ..PlanFile::default()
-        };
-        file.set_routing(&self.routing);
-
-        // The other fields are known only by their paths, so they are set in the file's JSON.
-        let mut json = serde_json::to_value(&file).unwrap_or_default();
-        self.set_scalar_fields(&mut json, &mut parser);
-        serde_json::from_value(json).unwrap_or_else(|error| {
-            problems.push(ValidationProblem::new("", error.to_string()));
-            file
-        })
+        PlanDraft { contents: masked.as_ref().unwrap_or(&self.contents).clone(), ..self.clone() }
     }
 
-    fn parse_mix(&self, parser: &mut DraftFieldParser<'_>) -> BTreeMap<String, u32> {
-        let mut mix = BTreeMap::new();
-        for (op, text) in &self.mix {
-            let value = parser.parse_field(&format!("mix.{op}"), text);
-            let weight = value.and_then(|value| u32::try_from(value.as_u64()?).ok());
-            mix.insert(op.clone(), weight.unwrap_or(1));
-        }
-        mix
-    }
-
-    fn parse_cluster(&self, parser: &mut DraftFieldParser<'_>) -> ClusterSection {
-        let mut cluster = ClusterSection {
-            protocol: self.protocol.clone(),
-            nodes: self.node_entries(),
-            ..ClusterSection::default()
-        };
-        if self.is_simulated() {
-            cluster.sim = parser.parse_sim_cluster(&self.sim);
-        } else {
-            cluster.trusted_origins = split_on_whitespace(&self.trusted_origins);
-        }
-        if self.protocol == CUSTOM_PROTOCOL {
-            cluster.custom = parser.parse_custom_protocol(&self.custom);
-        }
-        cluster
-    }
-
-    fn node_entries(&self) -> Vec<NodeEntry> {
-        let mut entries = Vec::new();
-        for node in &self.nodes {
-            // The draft keeps the addresses of a real cluster until that is selected again.
-            if self.is_simulated() && sim_node_index(&node.url).is_none() {
-                continue;
+    /// Compiles the document.
+    pub fn to_plan(&self) -> Result<Plan, Vec<ValidationProblem>> {
+        let refused = self.typed.iter().filter_map(|(path, typed)| {
+            Some(ValidationProblem::new(path, typed.problem.as_ref()?))
+        });
+        let mut problems = Vec::from_iter(refused);
+        let mut plan = match self.contents.plan() {
+            Ok(plan) => plan.clone(),
+            Err(more) => {
+                // Such a field still has its earlier value.
+                let more =
+                    more.iter().filter(|it| problems.iter().all(|own| own.field != it.field));
+                return Err([problems.clone(), more.cloned().collect()].concat());
             }
+        };
+
+        let commands = self.native.as_ref().filter(|_| !self.is_simulated());
+        problems.extend(plan.unsupported_fault_problems(|name| commands?.get(name).copied()));
+        if let Err(error) = check_rate_per_part(&plan, 1) {
+            problems.push(ValidationProblem::new("load.rate", error.to_string()));
+        }
+        if self.native.is_some() {
             // Extra addresses only serve to get more connections from a browser.
-            let extra_addresses = match self.native {
-                Some(_) => Vec::new(),
-                None => split_on_whitespace(&node.extra_addresses),
-            };
-            entries.push(NodeEntry {
-                name: node.name.clone(),
-                url: node.url.clone(),
-                raft: node.raft.clone(),
-                admin: node.admin.clone(),
-                extra_addresses,
-            });
+            plan.cluster.nodes.iter_mut().for_each(|node| node.extra_addresses.clear());
+        } else {
+            problems.extend(plan.browser_problems());
         }
-        entries
-    }
-
-    fn set_scalar_fields(&self, json: &mut Value, parser: &mut DraftFieldParser<'_>) {
-        let model = self.load_model();
-        for field in fields_with_texts().filter(|field| field.applies_to_model(model)) {
-            let text = self.texts.get(&*field.path).map_or(field.default, String::as_str);
-            let Some(value) = parser.parse_field(&field.path, text) else { continue };
-            let (section, name) = match field.path.rsplit_once('.') {
-                Some((section, name)) => (json.get_mut(section), name),
-                None => (Some(&mut *json), &*field.path),
-            };
-            if let Some(Value::Object(section)) = section {
-                section.insert(name.to_string(), value);
-            }
-        }
-    }
-
-    /// The draft keeps the entries of other files, in case an edit makes the protocol use them
-    /// again.
-    fn used_data_entries(&self) -> BTreeMap<String, DataFileEntry> {
-        let mut data = self.data.clone();
-        if !data.is_empty() {
-            let protocol = self.resolve_protocol();
-            let used = protocol.as_deref().map(Protocol::data_file_names).unwrap_or_default();
-            data.retain(|name, _| used.contains(name.as_str()));
-        }
-        data
+        if problems.is_empty() { Ok(plan) } else { Err(problems) }
     }
 }
 
-/// The fields whose texts are in [`PlanDraft::texts`].
-fn fields_with_texts() -> impl Iterator<Item = &'static PlanField> {
-    scalar_fields().filter(|field| field.path != "name" && !ROUTING_FIELDS.contains(&&*field.path))
-}
-
-/// A value of a plan file as text.
-fn value_to_form_text(value: &Value) -> String {
+fn scalar_text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
         // 10.0 is written as 10.
@@ -382,160 +416,68 @@ fn value_to_form_text(value: &Value) -> String {
     }
 }
 
-/// A simulated cluster's parameters, as text for the form.
-pub fn sim_cluster_to_json(sim: &SimCluster) -> String {
-    to_pretty_string(sim)
-}
-
-/// A draft from a tab's session storage has the defaults for the fields that it lacks.
-fn deserialize_texts<'de, D: serde::Deserializer<'de>>(
-    deserializer: D,
-) -> Result<BTreeMap<String, String>, D::Error> {
-    let mut stored = BTreeMap::<String, String>::deserialize(deserializer)?;
-    let text_of = |field: &PlanField| {
-        let text = stored.remove(&*field.path).unwrap_or_else(|| field.default.into());
-        (field.path.to_string(), text)
-    };
-    Ok(fields_with_texts().map(text_of).collect())
-}
-
-impl NodeDraft {
-    fn from_entry(entry: NodeEntry) -> NodeDraft {
-        let NodeEntry { name, url, extra_addresses, raft, admin } = entry;
-        NodeDraft { name, url, extra_addresses: extra_addresses.join("\n"), raft, admin }
-    }
-}
-
-/// The contents of [`PlanDraft::texts`] for a plan file.
-fn scalar_field_texts(file: &PlanFile) -> BTreeMap<String, String> {
-    let json = serde_json::to_value(file).unwrap_or_default();
-    let mut texts = BTreeMap::new();
-    for field in fields_with_texts() {
-        let value = json.pointer(&format!("/{}", field.path.replace('.', "/")));
-        let text = value.map_or_else(|| field.default.into(), value_to_form_text);
-        texts.insert(field.path.to_string(), text);
-    }
-    texts
-}
-
-fn split_on_whitespace(text: &str) -> Vec<String> {
-    text.split_whitespace().map(ToString::to_string).collect()
-}
-
-struct DraftFieldParser<'a> {
-    problems: &'a mut Vec<ValidationProblem>,
-}
-
-impl DraftFieldParser<'_> {
-    /// The value of a field in the plan file.
-    fn parse_field(&mut self, path: &str, text: &str) -> Option<Value> {
-        let read = find_plan_field(path)?.parse_value(text);
-        read.map_err(|message| self.problems.push(ValidationProblem::new(path, message))).ok()
-    }
-
-    fn parse_stages(&mut self, text: &str, is_open_model: bool) -> Vec<StageEntry> {
-        match stages::parse_stages(text) {
-            Ok(list) => list.iter().map(|s| StageEntry::from_stage(s, is_open_model)).collect(),
-            Err(message) => {
-                self.problems.push(ValidationProblem::new("load.stages", message));
-                Vec::new()
-            }
-        }
-    }
-
-    fn parse_sim_cluster(&mut self, text: &str) -> Option<SimCluster> {
-        if text.trim().is_empty() {
-            return None;
-        }
-        match crate::json::parse_json(text.as_bytes()) {
-            Ok(sim) => Some(sim),
-            Err(e) => {
-                self.problems
-                    .push(ValidationProblem::new("cluster.sim", format!("can't be read: {e}")));
-                None
-            }
-        }
-    }
-
-    fn parse_custom_protocol(&mut self, text: &str) -> Option<ProtocolFile> {
-        match crate::json::parse_object(text.as_bytes()) {
-            Ok(custom) => Some(custom),
-            Err(e) => {
-                self.problems
-                    .push(ValidationProblem::new("cluster.custom", format!("can't be read: {e}")));
-                None
-            }
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::super::{PLAN_PRESETS, preset_plan};
     use super::*;
 
-    #[test]
-    fn durations_have_units() {
-        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
-        for (text, seconds) in
-            [("90", 90.0), ("2m", 120.0), ("1m500ms", 60.5), ("1,5 min", 90.0), (" 45s ", 45.0)]
-        {
-            draft.set_field_text("load.duration_s", text);
-            assert_eq!(draft.to_plan().unwrap().load.duration.as_secs(), seconds, "{text}");
-        }
-        draft.set_field_text("load.duration_s", "soon");
-        assert!(draft.to_plan().unwrap_err()[0].message.contains("not a duration"));
+    fn quick() -> PlanDraft {
+        PlanDraft::from_plan(&preset_plan("quick").unwrap())
     }
 
     #[test]
-    fn plan_round_trips_through_draft() {
+    fn durations_have_units() {
+        let mut draft = quick();
+        for (text, seconds) in
+            [("90", 90.0), ("2m", 120.0), ("1m500ms", 60.5), ("1,5 min", 90.0), (" 45s ", 45.0)]
+        {
+            draft.set_field_text("load.duration", text);
+            assert_eq!(draft.to_plan().unwrap().load.duration.as_secs(), seconds, "{text}");
+            assert_eq!(draft.field_text("load.duration"), text);
+        }
+        draft.set_field_text("load.duration", "soon");
+        assert!(draft.to_plan().unwrap_err()[0].message.contains("not a duration"));
+        draft.set("load.duration", 7);
+        assert_eq!(draft.field_text("load.duration"), "7");
+        assert!(draft.to_plan().is_ok());
+    }
+
+    #[test]
+    fn a_plan_opens_unchanged() {
         for p in PLAN_PRESETS {
-            let plan = preset_plan(p.name).unwrap();
+            let plan = preset_plan(p.name).unwrap().with_generated_name_if_unnamed();
             assert_eq!(PlanDraft::from_plan(&plan).to_plan(), Ok(plan));
         }
     }
 
     #[test]
-    fn a_stored_draft_gets_the_default_of_a_field_that_it_lacks() {
-        let draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
-        let mut stored = serde_json::to_value(&draft).unwrap();
-        stored["texts"].as_object_mut().unwrap().remove("value_seed").unwrap();
-        assert_eq!(crate::json::parse_json::<PlanDraft>(stored.to_string().as_bytes()), Ok(draft));
+    fn a_stored_draft_keeps_its_refused_texts() {
+        let mut draft = quick();
+        draft.set_field_text("load.clients", "many");
+        draft.set_field_text("load.timeout", "0,1");
+        assert_eq!(parse_json(crate::json::to_compact_string(&draft).as_bytes()), Ok(draft));
     }
 
     #[test]
     fn reports_parse_and_range_errors_together() {
-        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
-        draft.set_field_text("load.entities", "many");
-        draft.set_field_text("load.duration_s", "0");
-        draft.set_field_text("load.think_ms", "1,5");
+        let mut draft = quick();
+        draft.set_field_text("load.clients", "many");
+        draft.set_field_text("load.duration", "0");
+        draft.set_field_text("load.think", "1,5");
         let fields: Vec<_> = draft.to_plan().unwrap_err().into_iter().map(|p| p.field).collect();
-        assert_eq!(fields, ["load.entities", "load.duration_s"]);
+        assert_eq!(fields, ["load.clients", "load.duration"]);
     }
 
     #[test]
-    fn protocol_change_keeps_weights_of_remaining_operations() {
-        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
-        draft.mix[1].1 = "7".into();
-        draft.protocol = "etcd".into();
-        draft.adapt_to_new_protocol();
-        let weight = |draft: &PlanDraft, op: &str| draft.field_text(&format!("mix.{op}"));
-        assert_eq!((weight(&draft, "get").as_deref(), draft.mix.len()), (Some("7"), 7));
-        assert!(draft.to_plan().is_ok() && draft.field_text("subscribers").as_deref() == Some("2"));
-        // An operation keeps its weight while its name is edited.
-        let mut file = built_in_protocol("consul").unwrap().source_file().clone();
-        draft.protocol = CUSTOM_PROTOCOL.into();
-        draft.custom = crate::json::to_compact_string(&file);
-        draft.adapt_to_new_protocol();
-        assert_eq!(draft.field_text("subscribers").as_deref(), Some("0"), "it has no events");
-        draft.set_field_text("mix.set", "9");
-        file.operations[0].name = "set_it".into();
-        draft.custom = crate::json::to_compact_string(&file);
-        draft.sync_mix_with_protocol();
-        assert_eq!(weight(&draft, "set_it").as_deref(), Some("9"));
-        draft.custom = "{".into();
-        draft.sync_mix_with_protocol();
-        assert_eq!(weight(&draft, "set_it").as_deref(), Some("9"));
-        assert_eq!(draft.to_plan().unwrap_err()[0].field, "cluster.custom");
+    fn the_other_model_leaves_nothing_in_the_document_and_its_texts_return() {
+        let mut draft = quick();
+        draft.set_field_text("load.think", "7");
+        draft.set_field_text(STAGES_FIELD, "5 for 10s");
+        let closed = draft.to_plan().unwrap();
+        draft.set_field_text(MODEL_FIELD, OPEN_MODEL);
+        assert_eq!(draft.document().get("load.think"), None);
+        assert_eq!(draft.to_plan().unwrap().load.model.rate_per_s(), Some(5.0));
+        draft.set_field_text(MODEL_FIELD, CLOSED_MODEL);
+        assert_eq!(draft.to_plan(), Ok(closed));
     }
 }

@@ -24,21 +24,22 @@ pub const OPEN_MODEL: &str = "open";
 pub const READ_FROM_FIELD: &str = "read_from";
 pub const WRITE_TO_FIELD: &str = "write_to";
 pub(super) const SEND_TO_LEADER_FIELD: &str = "send_to_leader";
-/// The saved names of the fields that spell a routing.
+pub const STICKY_FIELD: &str = "sticky";
+/// The fields that spell a routing.
 pub const ROUTING_FIELDS: [&str; 4] =
-    ["disable_leader_stickiness", READ_FROM_FIELD, WRITE_TO_FIELD, SEND_TO_LEADER_FIELD];
+    [STICKY_FIELD, READ_FROM_FIELD, WRITE_TO_FIELD, SEND_TO_LEADER_FIELD];
 
 /// The option that leaves a field out of the file.
 pub const NO_CHOICE: &str = "none";
 
 /// The fields in the form's order. For the weights of operations, see [`mix_weight_field`].
 static FIELDS: [PlanField; 32] = [
-    PlanField::new("load.entities", "Clients", Integer)
+    PlanField::new("load.clients", "Clients", Integer)
         .in_section(SECTION_LOAD)
         .with_default("50")
         .with_range(1.0, 10_000.0)
         .with_description("Concurrent clients. Each has a home node."),
-    PlanField::new("load.duration_s", "Duration", Seconds)
+    PlanField::new("load.duration", "Duration", Seconds)
         .in_section(SECTION_LOAD)
         .with_unit(FieldUnit::Seconds)
         .with_default("600")
@@ -47,14 +48,8 @@ static FIELDS: [PlanField; 32] = [
     PlanField::new("name", "Name", Text)
         .in_section(SECTION_LOAD)
         .with_description("Shown wherever the run is shown."),
-    PlanField::new(
-        "disable_leader_stickiness",
-        "Leader-sticky",
-        Choice(&[("false", "on"), ("true", "off")]),
-    )
-    .with_default("false")
-    .with_description(
-        "When true, clients keep sending to their own node, and are redirected each time.",
+    PlanField::new(STICKY_FIELD, "Leader-sticky", Switch).with_default("true").with_description(
+        "When false, clients keep sending to their own node, and are redirected each time.",
     ),
     PlanField::new(SEND_TO_LEADER_FIELD, "Send to the leader", Switch)
         .with_default("false")
@@ -70,21 +65,21 @@ static FIELDS: [PlanField; 32] = [
     PlanField::new(WRITE_TO_FIELD, "Write to", PlanFieldKind::Target)
         .with_default(NO_CHOICE)
         .with_description("Where writes go: leader, home, round_robin, least_busy, or names of nodes."),
-    PlanField::new("load.think_ms", "Think time", Number)
+    PlanField::new("load.think", "Think time", Number)
         .in_section(SECTION_LOAD_MODEL)
         .for_model(CLOSED_MODEL)
         .with_unit(FieldUnit::Milliseconds)
         .with_default("10")
         .with_range(0.0, 3_600_000.0)
         .with_description("Pause after each response."),
-    PlanField::new("load.think_jitter_ms", "Think time, jitter", Number)
+    PlanField::new("load.think_jitter", "Think time, jitter", Number)
         .in_section(SECTION_LOAD_MODEL)
         .for_model(CLOSED_MODEL)
         .with_unit(FieldUnit::Milliseconds)
         .with_default("10")
         .with_range(0.0, 3_600_000.0)
         .with_description("Up to this much more, at random."),
-    PlanField::new("load.rate_per_s", "Rate", Number)
+    PlanField::new("load.rate", "Rate", Number)
         .in_section(SECTION_LOAD_MODEL)
         .for_model(OPEN_MODEL)
         .with_unit(FieldUnit::PerSecond)
@@ -108,7 +103,7 @@ static FIELDS: [PlanField; 32] = [
     .for_model(OPEN_MODEL)
     .with_default("poisson")
     .with_description("How the requests are spaced."),
-    PlanField::new("load.warmup_s", "Warm-up", Seconds)
+    PlanField::new("load.warmup", "Warm-up", Seconds)
         .in_section(SECTION_LOAD_MODEL)
         .with_unit(FieldUnit::Seconds)
         .with_default("10")
@@ -130,7 +125,7 @@ static FIELDS: [PlanField; 32] = [
             "The load ends after exactly this many whole passes, unless the duration ends first. 0 \
              is no limit.",
         ),
-    PlanField::new("load.timeout_ms", "Timeout", Number)
+    PlanField::new("load.timeout", "Timeout", Number)
         .in_section(SECTION_LOAD_MODEL)
         .with_unit(FieldUnit::Milliseconds)
         .with_default("10000")
@@ -253,7 +248,7 @@ static FIELDS: [PlanField; 32] = [
 ];
 
 /// The fields with a single value, in the form's order.
-pub(super) fn scalar_fields() -> impl Iterator<Item = &'static PlanField> {
+pub fn scalar_fields() -> impl Iterator<Item = &'static PlanField> {
     FIELDS.iter()
 }
 
@@ -310,7 +305,7 @@ pub fn find_plan_field(path: &str) -> Option<PlanField> {
 /// The description of one scalar field of a plan.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlanField {
-    /// Its path in the plan file.
+    /// Its path, with the names that the manual uses.
     pub path: Cow<'static, str>,
     /// The form section that shows the field. `None` if it is not in the form.
     pub section: Option<&'static str>,
@@ -365,7 +360,7 @@ pub struct FieldRange {
 
 impl PlanField {
     /// Whether the field applies to this load model.
-    pub(super) fn applies_to_model(&self, load_model: &str) -> bool {
+    pub fn applies_to_model(&self, load_model: &str) -> bool {
         self.model.is_none_or(|model| model == load_model)
     }
 
@@ -392,7 +387,7 @@ impl PlanField {
             PlanFieldKind::Number | PlanFieldKind::Seconds => {
                 self.parse_quantity(text).map(Value::from)
             }
-            PlanFieldKind::Switch => Ok((text == "true").into()),
+            PlanFieldKind::Switch => parse_switch(text).map(Value::from),
             PlanFieldKind::Nodes => parse_nodes(text),
             PlanFieldKind::Target => Ok(parse_target(text.trim())),
             PlanFieldKind::Choice(options) => parse_choice(text.trim(), options),
@@ -472,6 +467,14 @@ impl PlanField {
     }
 }
 
+pub(super) fn parse_switch(text: &str) -> Result<bool, String> {
+    match text {
+        "true" | "yes" | "on" => Ok(true),
+        "false" | "no" | "off" => Ok(false),
+        _ => Err("write true or false".into()),
+    }
+}
+
 /// An option such as `true` is no string in the file.
 fn parse_choice(text: &str, options: &[(&str, &str)]) -> Result<Value, String> {
     let values = Vec::from_iter(options.iter().map(|(value, _)| *value));
@@ -516,16 +519,15 @@ fn parse_nodes(text: &str) -> Result<Value, String> {
     Ok(all.into())
 }
 
-/// Formats the JSON value of a plan field to match [`field_label`]. Booleans become yes and no.
-/// `disable_leader_stickiness` is inverted, because its label is "Leader-sticky".
-pub fn format_field_value(field: &str, value: &str) -> String {
-    match (field, value) {
-        ("disable_leader_stickiness", "true") => "no".into(),
-        ("disable_leader_stickiness", "false") | (_, "true") => "yes".into(),
-        (_, "false") => "no".into(),
-        (_, "null") => "none".into(),
-        _ => value.into(),
+/// Formats the JSON value of a plan field. Booleans become yes and no.
+pub fn format_field_value(value: &str) -> String {
+    match value {
+        "true" => "yes",
+        "false" => "no",
+        "null" => "none",
+        other => other,
     }
+    .into()
 }
 
 /// Like [`format_field_value`], with the unit of a time or a size: `1 s` for a timeout of `1000.0`.
@@ -538,7 +540,7 @@ pub fn format_field_value_with_unit(field: &str, value: &str) -> String {
         }
         (Some(FieldUnit::PerSecond), Ok(rate)) => format!("{rate}/s"),
         (Some(FieldUnit::Bytes), Ok(bytes)) => format!("{bytes} bytes"),
-        _ => format_field_value(field, value),
+        _ => format_field_value(value),
     }
 }
 
@@ -552,7 +554,7 @@ pub fn field_label(field: &str) -> String {
         ["cluster", "nodes", i, "raft"] => format!("Node {}, Raft address", number(i)),
         ["cluster", "nodes", i, "admin"] => format!("Node {}, admin address", number(i)),
         ["cluster", "nodes", i, "name"] => format!("Node {}, name", number(i)),
-        ["cluster", "nodes", i, "lanes", j] => {
+        ["cluster", "nodes", i, "extra_addresses", j] => {
             format!("Node {}, extra address {}", number(i), number(j))
         }
         ["cluster", "nodes", i, ..] => format!("Node {}, extra addresses", number(i)),
@@ -570,7 +572,7 @@ pub fn field_label(field: &str) -> String {
         ["chaos", i] => format!("Faults and notes, line {}", number(i)),
         _ => match field {
             "" => "Plan".into(),
-            "cluster.dialect" => "Protocol".into(),
+            "cluster.protocol" => "Protocol".into(),
             "cluster.nodes" => "Nodes".into(),
             "thresholds" => "Thresholds".into(),
             "chaos" => "Faults and notes".into(),
@@ -587,19 +589,18 @@ mod tests {
 
     #[test]
     fn every_field_has_its_default_and_is_the_same_in_form_and_file() {
-        let closed = preset_plan("quick").unwrap();
+        let closed = crate::plan::Plan { name: "Mine".into(), ..preset_plan("quick").unwrap() };
         let mut open = closed.clone();
         open.load.model = crate::plan::LoadModel::Open {
             rate_per_s: 5.0,
             arrivals: crate::plan::ArrivalDistribution::Constant,
         };
-        let defaults =
-            serde_json::to_value(crate::plan::serialization::PlanFile::default()).unwrap();
+        let written = |file: &_| crate::plan::spellings::to_written_json(file);
+        let defaults = written(&crate::plan::serialization::PlanFile::default());
         let at = |path: &str| format!("/{}", path.replace('.', "/"));
         for (plan, model) in [(closed, CLOSED_MODEL), (open, OPEN_MODEL)] {
             let draft = PlanDraft::from_plan(&plan);
-            let file =
-                serde_json::to_value(crate::plan::serialization::to_plan_file(&plan)).unwrap();
+            let file = written(&crate::plan::serialization::to_plan_file(&plan));
             let weights = plan.mix.iter().map(|(op, _)| mix_weight_field(op));
             let mut in_file = 0;
             for field in FIELDS.iter().cloned().chain(weights) {
@@ -615,7 +616,7 @@ mod tests {
                 if ROUTING_FIELDS.contains(&&*field.path) {
                     continue;
                 }
-                let text = draft.field_text(&field.path).expect("a text");
+                let text = draft.field_text(&field.path);
                 // Files leave out some defaults, and what the other model has.
                 let Some(value) = file.pointer(&at(&field.path)) else { continue };
                 assert!(field.applies_to_model(model), "{}", field.path);
@@ -657,7 +658,7 @@ mod tests {
             let spellings = crate::plan::spellings::PLAN_SPELLINGS.iter();
             let mut spellings = spellings.filter(|spelling| spelling.object == "load");
             let spelling =
-                spellings.find(|spelling| field.path == format!("load.{}", spelling.saved));
+                spellings.find(|spelling| field.path == format!("load.{}", spelling.written));
             let unit = match field.unit {
                 Some(FieldUnit::Requests | FieldUnit::Bytes) => "",
                 _ => field.unit_symbol(),
@@ -669,7 +670,7 @@ mod tests {
                     format!("{}{unit}", field.default),
                     field.description,
                 ),
-                None if field.path == "disable_leader_stickiness" => (
+                None if field.path == STICKY_FIELD => (
                     "sticky".into(),
                     "disable_leader_stickiness",
                     "true".into(),
@@ -721,7 +722,7 @@ mod tests {
     #[test]
     fn parse_errors_match_the_form_messages() {
         let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
-        for (path, text) in [("load.entities", "many"), ("mix.get", "-1"), ("load.think_ms", "x")] {
+        for (path, text) in [("load.clients", "many"), ("mix.get", "-1"), ("load.think", "x")] {
             draft.set_field_text(path, text);
             let message = find_plan_field(path).unwrap().parse_value(text).unwrap_err();
             let problems = draft.to_plan().unwrap_err();
@@ -734,6 +735,6 @@ mod tests {
             find_plan_field("load.arrivals").unwrap().parse_value("rare").unwrap_err(),
             "“rare” is not known; choose poisson or constant"
         );
-        assert_eq!(find_plan_field("load.think_ms").unwrap().parse_value("2,5"), Ok(2.5.into()));
+        assert_eq!(find_plan_field("load.think").unwrap().parse_value("2,5"), Ok(2.5.into()));
     }
 }

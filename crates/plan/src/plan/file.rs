@@ -2,13 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
 use super::routing::Target;
 use super::sim::SimCluster;
 use crate::protocol::file::{FailureAction, FlowStepSpec, ProtocolFile};
-use crate::protocol::{LEADERLESS_PROTOCOLS, SIMULATED_PROTOCOL};
+use crate::protocol::{
+    CUSTOM_PROTOCOL, LEADERLESS_PROTOCOLS, SIMULATED_PROTOCOL, built_in_protocol,
+};
 
 /// The current version of the plan file format. Each version has only added fields.
 pub const PLAN_FORMAT_VERSION: u32 = 7;
@@ -43,8 +45,9 @@ pub struct PlanFile {
     #[serde(default)]
     pub keys: KeyValueConfig,
     // These four spell the routing. `PlanFile::routing` reads them.
-    #[serde(default)]
-    pub disable_leader_stickiness: bool,
+    #[serde(rename = "disable_leader_stickiness", default = "default_sticky")]
+    #[serde(serialize_with = "serialize_negated", deserialize_with = "deserialize_negated")]
+    pub sticky: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub send_to_leader: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -95,6 +98,24 @@ impl PlanFile {
         PlanSwitches { verify: self.verify, cleanup: self.cleanup }
     }
 
+    /// Of each operation and flow of a protocol. A flow with its own load is on, unless `mix` gives it 0.
+    pub(super) fn weights_for(&self, protocol: &ProtocolFile) -> Vec<(String, u32)> {
+        let mut weights = protocol.default_mix();
+        for (name, weight) in weights.iter_mut().filter(|_| !self.mix.is_empty()) {
+            let written = self.mix.get(name).copied();
+            *weight = written.unwrap_or_else(|| self.load.flows.contains_key(name).into());
+        }
+        weights
+    }
+
+    /// The weights for its own protocol. Empty if that is unknown.
+    pub fn weights(&self) -> Vec<(String, u32)> {
+        let built_in = built_in_protocol(&self.cluster.protocol);
+        let protocol =
+            self.cluster.custom.as_ref().or(built_in.as_ref().map(|it| it.source_file()));
+        protocol.map(|protocol| self.weights_for(protocol)).unwrap_or_default()
+    }
+
     /// Whether all requests of an operation are those of one step of a flow.
     pub fn is_only_one_step(&self, operation: &str) -> bool {
         let is_in_mix = |name: &str| self.mix.get(name).is_some_and(|weight| *weight > 0);
@@ -142,6 +163,7 @@ impl PlanFile {
     pub fn has_leader(&self) -> bool {
         match &self.cluster.custom {
             Some(custom) => custom.has_leader(),
+            None if self.cluster.protocol == CUSTOM_PROTOCOL => false,
             None => !LEADERLESS_PROTOCOLS.contains(&self.cluster.protocol.as_str()),
         }
     }
@@ -160,7 +182,7 @@ impl Default for PlanFile {
             load: LoadSection::default(),
             mix: BTreeMap::new(),
             keys: KeyValueConfig::default(),
-            disable_leader_stickiness: false,
+            sticky: default_sticky(),
             send_to_leader: false,
             read_from: None,
             write_to: None,
@@ -200,7 +222,7 @@ pub struct ClusterSection {
 }
 
 /// An entry of `cluster.nodes`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NodeEntry {
@@ -216,6 +238,13 @@ pub struct NodeEntry {
     /// The base URL of its admin API, if that has its own port.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub admin: Option<String>,
+}
+
+impl NodeEntry {
+    /// With an empty name, it is named after its place in the list.
+    pub fn new(name: impl Into<String>, url: impl Into<String>) -> NodeEntry {
+        NodeEntry { name: name.into(), url: url.into(), ..NodeEntry::default() }
+    }
 }
 
 /// `load` of a plan file.
@@ -273,7 +302,7 @@ pub struct FlowLoadEntry {
 
 impl FlowLoadEntry {
     pub fn client_count(&self) -> u32 {
-        self.clients.unwrap_or_else(|| numeric_field_default("load.entities") as u32)
+        self.clients.unwrap_or_else(|| numeric_field_default("load.clients") as u32)
     }
 }
 
@@ -330,18 +359,18 @@ impl Default for LoadSection {
     fn default() -> Self {
         LoadSection {
             model: CLOSED_MODEL.into(),
-            clients: numeric_field_default("load.entities") as u32,
+            clients: numeric_field_default("load.clients") as u32,
             think_ms: None,
             think_jitter_ms: None,
             rate_per_s: None,
             arrivals: None,
             queue_max: None,
             failover: None,
-            warmup_s: numeric_field_default("load.warmup_s"),
-            duration_s: numeric_field_default("load.duration_s"),
+            warmup_s: numeric_field_default("load.warmup"),
+            duration_s: numeric_field_default("load.duration"),
             requests: 0,
             passes: 0,
-            timeout_ms: numeric_field_default("load.timeout_ms"),
+            timeout_ms: numeric_field_default("load.timeout"),
             stages: Vec::new(),
             flows: BTreeMap::new(),
         }
@@ -456,6 +485,15 @@ fn default_version() -> u32 {
 }
 fn migrate_version<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
     u32::deserialize(deserializer).map(|version| version.max(PLAN_FORMAT_VERSION))
+}
+fn default_sticky() -> bool {
+    true
+}
+fn serialize_negated<S: Serializer>(is_on: &bool, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_bool(!is_on)
+}
+fn deserialize_negated<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
+    bool::deserialize(deserializer).map(|is_off| !is_off)
 }
 fn is_zero(n: &u32) -> bool {
     *n == 0

@@ -98,7 +98,7 @@ pub(super) fn validate_flow_loads(
             flows.extend(flow.map(|flow| (name.clone(), flow)));
         }
     }
-    let (total, max) = (load.total_clients(), field_range("load.entities").max);
+    let (total, max) = (load.total_clients(), field_range("load.clients").max);
     if !flows.is_empty() && f64::from(total) > max {
         problems.add("load.flows", format!("the plan has {total} clients in all: up to {max}"));
     }
@@ -115,8 +115,8 @@ fn validate_flow_load(
         let FieldRange { min, max } = field_range(like);
         problems.check_range(&format!("{path}.{name}"), value, min, max);
     };
-    check_range("clients", "load.entities", entry.client_count().into());
-    entry.rate_per_s.inspect(|rate| check_range("rate_per_s", "load.rate_per_s", *rate));
+    check_range("clients", "load.clients", entry.client_count().into());
+    entry.rate_per_s.inspect(|rate| check_range("rate", "load.rate", *rate));
 
     let problem = match (&mut model, entry.clients, entry.rate_per_s) {
         (_, None, None) => "needs “clients” or a “rate”",
@@ -143,8 +143,8 @@ fn validate_flow_load(
 /// If every flow has its own load, nothing would send the shared one.
 pub(super) fn refuse_unused_shared_load(load: &LoadSection, problems: &mut ProblemCollector) {
     for (field, is_set, advice) in [
-        ("load.entities", load.clients > 0, "write 0"),
-        ("load.rate_per_s", load.rate_per_s.is_some_and(|rate| rate != 0.0), "write 0"),
+        ("load.clients", load.clients > 0, "write 0"),
+        ("load.rate", load.rate_per_s.is_some_and(|rate| rate != 0.0), "write 0"),
         ("load.stages", !load.stages.is_empty(), "leave them out"),
     ] {
         if is_set {

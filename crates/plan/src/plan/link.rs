@@ -2,16 +2,13 @@
 
 use super::{Plan, ValidationProblem, serialization};
 use crate::link_compression::{compress_for_url, decompress_from_url};
-use crate::secret::redact_secrets_in_json_text;
 
 /// Largest size of a link's plan after decompression, bytes.
 const MAX_DECOMPRESSED_BYTES: usize = 4 * 1024 * 1024;
 
 /// The value of a `plan=` parameter. Secrets in a plan's own protocol are removed.
 pub fn encode_plan_link(plan: &Plan) -> String {
-    compress_for_url(&redact_secrets_in_json_text(&crate::json::to_compact_string(
-        &serialization::to_plan_file(plan),
-    )))
+    compress_for_url(&plan.to_json_without_secrets())
 }
 
 /// Reads a plan from the value of a `plan=` parameter.

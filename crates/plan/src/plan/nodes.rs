@@ -101,7 +101,7 @@ pub(super) fn validate_nodes(
 
         let url = addresses.parse_and_register(&format!("{path}.url"), &entry.url, &name, problems);
         let extra_addresses = addresses.parse_extra_addresses(
-            &format!("{path}.lanes"),
+            &format!("{path}.extra_addresses"),
             &entry.extra_addresses,
             &name,
             url.as_ref(),
@@ -243,7 +243,7 @@ mod tests {
         let (nodes, found) = validate_addresses(&[("http://a:1", &["http://A.:1/", "http://b:1"])]);
         assert_eq!((nodes[0].extra_addresses.len(), found), (2, vec![]));
         let twice = address_problems(&[("http://a:1", &["http://a:1", "http://a:1"])]);
-        assert_eq!(twice[0].0, "cluster.nodes.0.lanes.1");
+        assert_eq!(twice[0].0, "cluster.nodes.0.extra_addresses.1");
     }
 
     #[test]
@@ -275,7 +275,7 @@ mod tests {
         let found =
             address_problems(&[(names[0], &[]), (names[1], &[]), ("http://b", &[names[2]])]);
         let fields: Vec<&str> = found.iter().map(|(field, _)| field.as_str()).collect();
-        assert_eq!(fields, ["cluster.nodes.1.url", "cluster.nodes.2.lanes.0"]);
+        assert_eq!(fields, ["cluster.nodes.1.url", "cluster.nodes.2.extra_addresses.0"]);
         assert!(found[0].1.contains("make it an extra address of n1"), "{found:?}");
         assert_eq!(address_problems(&[(names[0], &names)]), []);
         // An address of this machine with another port, path, scheme or IP address may be another
@@ -317,7 +317,10 @@ mod tests {
             Ok(plan.clone())
         );
         assert_eq!(decode_plan_link(&encode_plan_link(&plan)), Ok(plan.clone()));
-        assert_eq!(PlanDraft::from_plan(&plan).to_plan(), Ok(plan));
+        assert_eq!(
+            PlanDraft::from_plan(&plan).to_plan(),
+            Ok(plan.with_generated_name_if_unnamed())
+        );
     }
 
     #[test]

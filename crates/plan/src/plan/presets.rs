@@ -201,6 +201,7 @@ fn base_plan(preset: PlanPreset, cluster: ClusterConfig) -> Plan {
         data: BTreeMap::new(),
         thresholds: Vec::new(),
         chaos: Vec::new(),
+        source: Default::default(),
     }
 }
 

@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::fields::{FieldRange, field_range};
 use crate::secret::{Redactor, redact_plan_secrets};
 
-/// One validation error: a field (its path in the file, such as `load.entities` or
+/// One validation error: a field (its path in the file, such as `load.clients` or
 /// `cluster.nodes.0.url`; empty for the whole plan), and a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ValidationProblem {

@@ -251,7 +251,8 @@ mod tests {
                     assert!(is_routing_label(&label) && !label.contains(','), "{label}");
                     assert!(labels.insert(label.clone()) || plan.routing.stays_home(), "{label}");
                     assert_eq!(crate::plan::validate_plan(&to_plan_file(&plan)).unwrap(), plan);
-                    assert_eq!(PlanDraft::from_plan(&plan).to_plan().unwrap(), plan);
+                    let named = plan.clone().with_generated_name_if_unnamed();
+                    assert_eq!(PlanDraft::from_plan(&plan).to_plan().unwrap(), named);
                 }
             }
         }

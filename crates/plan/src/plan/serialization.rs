@@ -1,5 +1,8 @@
 //! Converts a plan to JSON text, and back.
 
+pub(super) mod document;
+pub(super) mod plan_source;
+
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
@@ -9,7 +12,8 @@ use super::file::plan_format_name;
 use super::spellings::WrittenFile;
 use super::{
     ArrivalDistribution, BaseUrl, ClusterConfig, CountUnit, DEFAULT_QUEUE_CAPACITY, LoadConfig,
-    LoadModel, LoadStage, NodeConfig, Plan, StageRamp, ValidationProblem, validate_plan,
+    LoadModel, LoadStage, NodeConfig, Plan, PlanDocument, PlanSource, StageRamp, ValidationProblem,
+    validate_plan,
 };
 use crate::protocol::CUSTOM_PROTOCOL;
 
@@ -20,7 +24,12 @@ pub use super::file::*;
 /// # Errors
 /// All problems, each with the field's path in the file.
 pub fn parse_plan(json: &str) -> Result<Plan, Vec<ValidationProblem>> {
-    parse_and_convert(json, |file| validate_plan(&file))
+    let plan = parse_and_convert(json, |file| validate_plan(&file))?;
+    // Only the files that fwit has saved name their format.
+    let document = PlanDocument::from_json(&crate::json::keep_digits_in_bodies(json));
+    let mut document = document.filter(|document| document.get("format").is_none());
+    document.iter_mut().for_each(|document| document.remove("version"));
+    Ok(Plan { source: PlanSource::new(document), ..plan })
 }
 
 /// Checks only the names and types of the fields.

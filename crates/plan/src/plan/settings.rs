@@ -1,17 +1,20 @@
 //! A setting names a field of a plan and its new value, for flags, `--set`, `--vary` and the form's
 //! sweeps.
 
-use serde_json::{Map, Value};
+use serde_json::Value;
 
+use super::fields::{ROUTING_FIELDS, STICKY_FIELD, parse_switch};
+use super::file::PlanFile;
 use super::name::{GeneratedNameParts, is_generated_name};
-use super::serialization::{PlanFile, parse_plan, parse_unvalidated_plan, to_plan_file};
-use super::spellings::{implied_load_fields, saved_path, written_path};
-use super::{OPEN_MODEL, Plan, PlanFieldKind, Routing, ValidationProblem, find_plan_field};
+use super::serialization::document::describe_problems;
+use super::serialization::parse_unvalidated_plan;
+use super::short_form::ShortForm;
+use super::spellings::{
+    implied_load_fields, resolve_path, saved_path, to_written_json, written_path,
+};
+use super::{OPEN_MODEL, Plan, PlanDocument, PlanFieldKind, Routing, find_plan_field};
 use crate::json;
 use crate::secret::redact_setting;
-
-/// The one short name that is the opposite of its field.
-const STICKY: &str = "sticky";
 
 const SHORT_NAMES: [&str; 11] = [
     "clients",
@@ -22,13 +25,16 @@ const SHORT_NAMES: [&str; 11] = [
     "warmup",
     "think",
     "timeout",
-    STICKY,
+    STICKY_FIELD,
     "value_bytes",
     "nodes",
 ];
 
-pub fn short_name_of_path(path: &str) -> &str {
-    SHORT_NAMES.into_iter().find(|name| saved_path(name) == path).unwrap_or(path)
+/// The name of a field in links and JSON: its short name, or else its path in a saved file.
+pub fn short_name_of_path(path: &str) -> String {
+    let written = written_path(path);
+    let short = SHORT_NAMES.into_iter().find(|name| resolve_path(name) == written);
+    short.map_or_else(|| saved_path(path), Into::into)
 }
 
 /// A field's path or short name, and its value as typed.
@@ -53,7 +59,7 @@ impl std::str::FromStr for Setting {
 /// Without its secrets.
 impl std::fmt::Display for Setting {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}={}", self.name, redact_setting(&saved_path(&self.name), &self.value))
+        write!(f, "{}={}", self.name, redact_setting(&resolve_path(&self.name), &self.value))
     }
 }
 
@@ -89,7 +95,7 @@ impl Setting {
 
     /// Whether it sets the field with this short name.
     pub fn is_for(&self, short_name: &str) -> bool {
-        saved_path(&self.name) == saved_path(short_name)
+        resolve_path(&self.name) == resolve_path(short_name)
     }
 
     fn is_count_limit(&self) -> bool {
@@ -100,92 +106,85 @@ impl Setting {
         let text = self.value.as_str();
         let is_json =
             |field: &super::PlanField| text.starts_with('[') && field.kind != PlanFieldKind::Target;
-        match find_plan_field(&saved_path(&self.name)).filter(|field| !is_json(field)) {
-            Some(_) if self.name == STICKY => parse_switch(text).map(|is_on| (!is_on).into()),
-            Some(field) if field.kind == PlanFieldKind::Switch => {
-                parse_switch(text).map(Value::from)
-            }
+        match find_plan_field(&resolve_path(&self.name)).filter(|field| !is_json(field)) {
             Some(field) if field.path == "cleanup" => {
                 parse_switch(text).map(Value::from).or_else(|_| field.parse_value(text))
             }
             Some(field) => field.parse_value(text),
-            None => Ok(json::parse_json(text.as_bytes()).unwrap_or_else(|_| text.into())),
+            None => {
+                let json = json::keep_digits_in_bodies(text);
+                Ok(json::parse_json(json.as_bytes()).unwrap_or_else(|_| text.into()))
+            }
         }
     }
 
-    /// Writes one setting into the JSON of a plan file.
-    fn apply_to(&self, plan: &mut Value) -> Result<(), String> {
-        let path = &*saved_path(&self.name);
+    fn apply_to(&self, plan: &mut PlanDocument) -> Result<(), String> {
+        let path = &*resolve_path(&self.name);
         let value = self.parse_value()?;
-        if !path.contains('.') && plan.get(path).is_none() && find_plan_field(path).is_none() {
+        let is_field = || {
+            find_plan_field(path).is_some()
+                || plan.get(path).is_some()
+                || plan.is_short() && ShortForm::FIELDS.contains(&path)
+                || to_written_json(&PlanFile::default()).get(path).is_some()
+        };
+        if !path.contains('.') && !is_field() {
             return Err(format!(
                 "a plan has no such field. Use a path such as keys.space, or one of: {}",
                 SHORT_NAMES.join(", ")
             ));
         }
-        if ["clients", "rate", "duration"].contains(&short_name_of_path(path))
-            && plan["load"]["stages"].as_array().is_some_and(|stages| !stages.is_empty())
+        if ["load.clients", "load.rate", "load.duration"].contains(&path)
+            && plan.get("load.stages.0").is_some()
         {
             return Err("the plan's stages decide this. Remove them".into());
         }
-        if self.is_for(STICKY) && (self.name == STICKY || value == true) {
-            return set_routing(
-                plan,
-                if value == true { &Routing::HOME } else { &Routing::LEADER },
-            );
+
+        match (path, self.name == STICKY_FIELD, value == true) {
+            (STICKY_FIELD, true, true) => plan.set_routing(&Routing::LEADER),
+            // Its saved name is its opposite.
+            (STICKY_FIELD, true, false) | (STICKY_FIELD, false, true) => {
+                plan.set_routing(&Routing::HOME);
+            }
+            (STICKY_FIELD, false, false) => plan.remove(STICKY_FIELD),
+            _ => {
+                plan.set(path, value.clone())?;
+                self.adjust_related_load_fields(plan, path, &value)?;
+            }
         }
-        if let Some(load) = plan["load"].as_object_mut() {
-            self.adjust_related_load_fields(load, path, &value)?;
-        }
-        set_value_at_path(plan, path, &value)
+        Ok(())
     }
 
     /// Changes the other fields of `load`, so that they fit the new `value` at `path`.
     fn adjust_related_load_fields(
         &self,
-        load: &mut Map<String, Value>,
+        plan: &mut PlanDocument,
         path: &str,
         value: &Value,
     ) -> Result<(), String> {
-        let has_rates = path == "load.stages" && value.pointer("/0/rate_per_s").is_some();
-        if path == "load.rate_per_s" || has_rates {
-            load.retain(|field, _| !field.starts_with("think"));
-            load.insert("model".into(), OPEN_MODEL.into());
-        }
-
-        if let Some((flow, _)) = path.strip_prefix("load.flows.").and_then(|it| it.split_once('.'))
+        if path == "load.rate" || path == "load.stages" && plan.get("load.stages.0.rate").is_some()
         {
-            // A flow with a weight gets a load of its own.
-            if let Value::Object(flows) = load.entry("flows").or_insert(Map::new().into()) {
-                flows.entry(flow).or_insert(Map::new().into());
-            }
+            plan.remove("load.think");
+            plan.remove("load.think_jitter");
+            plan.set("load.model", OPEN_MODEL.into())?;
         }
 
         let is_limit = self.is_count_limit();
         if is_limit && *value != 0 {
-            load.retain(|field, _| field != "requests" && field != "passes");
+            plan.remove(if self.is_for("requests") { "load.passes" } else { "load.requests" });
         }
         if !is_limit || *value != 0 {
             let shorthand = if self.name == "think" { "think" } else { path };
             for (field, implied) in implied_load_fields(shorthand) {
-                load.insert(field.into(), implied);
+                // The document implies the same for a limit.
+                plan.set(&format!("load.{field}"), if is_limit { Value::Null } else { implied })?;
             }
         }
 
-        let is_open = load.get("model").is_some_and(|model| model == OPEN_MODEL);
-        if is_open && path.starts_with("load.think") {
+        if path.starts_with("load.think") && plan.expand().is_ok_and(|file| file.load.is_open()) {
             return Err("a fixed rate has no think time".into());
         }
         Ok(())
     }
-}
-
-/// Replaces both targets in the JSON of a plan file.
-fn set_routing(plan: &mut Value, routing: &Routing) -> Result<(), String> {
-    // An invalid field is reported once all settings are applied.
-    let mut file: PlanFile = json::from_value(plan).unwrap_or_default();
-    file.set_routing(routing);
-    file.routing_fields().iter().try_for_each(|(path, value)| set_value_at_path(plan, path, value))
 }
 
 pub fn describe_settings(settings: &[Setting]) -> String {
@@ -203,27 +202,27 @@ pub fn change_plan(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
     if settings.is_empty() {
         return Ok(plan.clone());
     }
-    let mut changed = change_and_validate(&to_plan_file(plan), settings)?;
+    let mut changed = change_and_compile(plan.to_document(), settings)?;
     update_generated_name(plan, &mut changed);
     Ok(changed)
 }
 
 /// Reads a plan that is valid only with these settings. `None` if they don't make it valid.
 pub fn complete_plan(json: &str, settings: &[Setting]) -> Option<Plan> {
-    change_and_validate(&parse_unvalidated_plan(json).ok()?, settings).ok()
+    let json = &*json::keep_digits_in_bodies(json);
+    parse_unvalidated_plan(json).ok()?;
+    change_and_compile(PlanDocument::from_json(json)?, settings).ok()
 }
 
-fn change_and_validate(file: &PlanFile, settings: &[Setting]) -> Result<Plan, String> {
-    let mut file = serde_json::to_value(file).map_err(|error| error.to_string())?;
-    // A number of requests or passes resets the duration, which another setting may give.
-    let (first, others): (Vec<_>, Vec<_>) =
-        settings.iter().partition(|setting| setting.is_count_limit());
-    first.into_iter().chain(others).try_for_each(|setting| setting.apply_to(&mut file))?;
-    let describe = |problem: ValidationProblem| {
-        ValidationProblem { field: written_path(&problem.field), ..problem }.to_string()
-    };
-    parse_plan(&json::to_compact_string(&file))
-        .map_err(|problems| Vec::from_iter(problems.into_iter().map(describe)).join("; "))
+fn change_and_compile(mut plan: PlanDocument, settings: &[Setting]) -> Result<Plan, String> {
+    // A number of requests or passes resets the duration, which another setting may give. A routing
+    // changes the default mix, from which a setting of one weight begins.
+    let mut settings = Vec::from_iter(settings);
+    settings.sort_by_key(|it| {
+        (!it.is_count_limit(), ROUTING_FIELDS.iter().any(|name| it.is_for(name)))
+    });
+    settings.into_iter().try_for_each(|setting| setting.apply_to(&mut plan))?;
+    plan.compile().map_err(describe_problems)
 }
 
 /// A plan does not record whether its name was generated. It counts as generated if it has that
@@ -239,48 +238,12 @@ fn update_generated_name(plan: &Plan, changed: &mut Plan) {
     }
 }
 
-fn parse_switch(text: &str) -> Result<bool, String> {
-    match text {
-        "true" | "yes" | "on" => Ok(true),
-        "false" | "no" | "off" => Ok(false),
-        _ => Err("write true or false".into()),
-    }
-}
-
-/// The last segment of a path may be new, because plan files may omit fields. Its parents must
-/// exist.
-pub fn set_value_at_path(plan: &mut Value, path: &str, value: &Value) -> Result<(), String> {
-    let mut current = plan;
-    let (parents, last) = path.rsplit_once('.').unwrap_or(("", path));
-    for name in parents.split('.').filter(|p| !p.is_empty()) {
-        let child = match current {
-            Value::Object(map) => map.get_mut(name),
-            Value::Array(list) => name.parse::<usize>().ok().and_then(|i| list.get_mut(i)),
-            _ => None,
-        };
-        current = child.ok_or_else(|| format!("there is no “{name}” in the plan"))?;
-    }
-    match current {
-        Value::Object(map) if !last.is_empty() => {
-            map.insert(last.to_string(), value.clone());
-            Ok(())
-        }
-        Value::Array(list) => {
-            let element = last.parse::<usize>().ok().and_then(|i| list.get_mut(i));
-            *element.ok_or_else(|| format!("there is no number “{last}” in that list"))? =
-                value.clone();
-            Ok(())
-        }
-        _ => Err("is not a field path in a plan file, such as “load.clients”".into()),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::plan::spellings::saved_path;
+    use crate::plan::serialization::{parse_plan, to_plan_file};
     use crate::plan::{PlanDraft, preset_plan};
 
     #[test]
@@ -306,11 +269,11 @@ mod tests {
             ("think_jitter", &durations),
             ("rate", &rates),
         ] {
-            let path = saved_path(name);
+            let path = saved_path(&resolve_path(name));
             let base = parse_plan(&file(json!({ name: values[1].0 })).to_string()).unwrap();
             for (text, number) in values {
                 let mut draft = PlanDraft::from_plan(&base);
-                draft.set_field_text(&path, *text);
+                draft.set_field_text(&resolve_path(name), *text);
                 for plan in [
                     parse_plan(&file(json!({ name: text })).to_string()).unwrap(),
                     change_plan(&base, &[Setting::new(name, text)]).unwrap(),

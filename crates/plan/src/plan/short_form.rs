@@ -14,10 +14,10 @@ use serde_json::{Map, Value, json};
 use self::flow::ShortFlow;
 use self::headers::{AUTHORIZATION, join_headers};
 use self::step::{SetupStep, ShortStep};
-use super::file::{LoadSection, PlanFile};
+use super::file::LoadSection;
 use super::problem::ValidationProblem;
 use crate::protocol::edit::{FLOW_NAME, unique_operation_name};
-use crate::protocol::file::{AuthSpec, FlowStepSpec, LoginSpec, ProtocolFile, StepSpec};
+use crate::protocol::file::{AuthSpec, FlowStepSpec, LoginSpec, ProtocolFile};
 use crate::protocol::{BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, MAX_FLOW_STEPS, MAX_OPERATIONS};
 
 const PROTOCOL_PATH: &str = "cluster.custom";
@@ -82,7 +82,6 @@ struct WrittenSteps<'a> {
 }
 
 impl ShortForm {
-    /// Those after the first two describe the plan's own requests.
     pub const FIELDS: [&'static str; 13] = [
         "url",
         "protocol",
@@ -116,7 +115,8 @@ impl ShortForm {
             let problem = "is a list: put it below “steps”";
             return Err(ValidationProblem::new(format!("flows.{name}"), problem));
         }
-        let of_own_requests = ShortForm::FIELDS[2..].iter().find(|name| has(name));
+        let of_own_requests =
+            ShortForm::FIELDS.iter().find(|name| !["url", "protocol"].contains(name) && has(name));
         if let Some(name) = of_own_requests.filter(|_| has("protocol")) {
             let problem = "can't stand beside “protocol”, which has its own requests: remove one";
             return Err(ValidationProblem::new(*name, problem));
@@ -145,11 +145,11 @@ impl ShortForm {
                     format!("choose one of {}, or write “steps”", BUILT_IN_PROTOCOLS.join(", "));
                 return Err(ValidationProblem::new("protocol", format!("is not built in: {text}")));
             }
-            Some(name) => json!({ "dialect": name, "nodes": urls }),
+            Some(name) => json!({ "protocol": name, "nodes": urls }),
             None => {
                 let protocol = self.to_protocol()?;
                 sources.extend(self.list_sources(&protocol));
-                json!({ "dialect": CUSTOM_PROTOCOL, "nodes": urls, "custom": protocol })
+                json!({ "protocol": CUSTOM_PROTOCOL, "nodes": urls, "custom": protocol })
             }
         };
         let Value::Object(fields) = plan else { return Ok(sources) };
@@ -297,63 +297,6 @@ impl ShortForm {
         }
         Ok(file)
     }
-
-    /// `None` unless it sends the same requests as the protocol, and judges them alike.
-    pub fn from_protocol(url: Value, protocol: &ProtocolFile) -> Option<ShortForm> {
-        let mut file = protocol.clone();
-        file.operations.iter_mut().for_each(|spec| step::move_type_to_headers(&mut spec.request));
-        file.client_setup.sort_by(|a, b| a.flow.cmp(&b.flow));
-        let all_steps = Vec::from_iter(file.flows.values().flatten());
-        file.operations.sort_by_cached_key(|spec| {
-            all_steps.iter().position(|step| step.operation() == spec.name)
-        });
-
-        let to_step = |step: &FlowStepSpec| {
-            let uses = all_steps.iter().filter(|other| other.operation() == step.operation());
-            let operation = file.find_operation(step.operation())?;
-            Some(ShortStep::new(operation, step.to_options(), uses.count() > 1))
-        };
-        let to_setup = |steps: &[StepSpec]| {
-            Vec::from_iter(steps.iter().map(|it| SetupStep(StepSpec { flow: None, ..it.clone() })))
-        };
-        let flows = file.flows.iter().map(|(name, steps)| {
-            let setup = file.has_own_client_setup(name).then(|| file.client_setup_of(Some(name)));
-            let steps = steps.iter().map(to_step).collect::<Option<_>>()?;
-            Some((name.clone(), ShortFlow::new(setup.map(to_setup), steps)))
-        });
-        let short = ShortForm {
-            url,
-            protocol: None,
-            headers: scalars::to_values(file.headers.clone()),
-            basic: None,
-            cookies: file.cookies,
-            auth: file.auth.clone().filter(|auth| *auth != AuthSpec::bearer()),
-            login: file.login.clone(),
-            setup: to_setup(&file.setup),
-            client_setup: to_setup(file.client_setup_of(None)),
-            client_teardown: to_setup(&file.client_teardown),
-            teardown: to_setup(&file.teardown),
-            steps: None,
-            flows: flows.collect::<Option<_>>()?,
-            flow_order: Vec::new(),
-        };
-        let expanded = short.to_protocol().ok()?;
-        // In the short form, an operation exists only as long as its step does.
-        file.operations.iter_mut().for_each(|spec| spec.off_by_default = None);
-        let ProtocolFile { title, version, auth, no_status_requests, .. } = expanded.clone();
-        (expanded == ProtocolFile { title, version, auth, no_status_requests, ..file })
-            .then_some(short)
-    }
-
-    /// Moves the weights and loads of its flows from the rest of the plan into them. A flow `main`
-    /// that then has nothing but steps needs no name.
-    pub fn take_loads_of_flows(&mut self, plan: &mut PlanFile) {
-        flow::take_loads(&mut self.flows, plan);
-        if self.flows.len() == 1 && self.flows.get(FLOW_NAME).is_some_and(ShortFlow::has_only_steps)
-        {
-            self.steps = self.flows.remove(FLOW_NAME).map(|flow| flow.steps);
-        }
-    }
 }
 
 /// Gives the fields that `load` leaves out the values that they have for a URL. It has saved names.
@@ -373,7 +316,6 @@ mod tests {
 
     use crate::plan::Plan;
     use crate::plan::serialization::{parse_plan, plan_to_json, to_plan_file};
-    use crate::plan::written_yaml::plan_to_short_yaml;
     use crate::protocol::ProtocolResponse;
 
     fn read(steps: &str) -> Result<Plan, String> {
@@ -600,7 +542,7 @@ mod tests {
         fn writing_and_saving_lose_nothing(fields in proptest::sample::subsequence(&FIELDS[..], 0..8), body in proptest::sample::select(&BODIES[..]), text in "[a-c &=+%:#ö\"\n]{0,8}") {
             let body = body.replace("TEXT", &crate::json::to_compact_string(&text));
             let plan = read(&format!("  - {{post: /a, {body}, {}}}", fields.join(", "))).unwrap();
-            let rewritten = crate::yaml::to_json_text(&plan_to_short_yaml(&plan).unwrap()).unwrap();
+            let rewritten = crate::yaml::to_json_text(&plan.to_document().to_yaml()).unwrap();
             for json in [rewritten, plan_to_json(&plan)] {
                 prop_assert_eq!(to_plan_file(&parse_plan(&json).unwrap()), to_plan_file(&plan));
             }

@@ -1,12 +1,12 @@
-//! The spellings that people may write in plans and experiments, such as `clients` and
-//! `"duration": "30s"`. Reading replaces them by the names that fwit saves, so no other code knows
-//! them.
+//! The two spellings of a field: the one that the manual and the code use, such as `clients` and
+//! `duration: 30s`, and the one that fwit saves, such as `entities` and `duration_s: 30`.
 
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
 use super::duration::{parse_duration_to_millis, parse_duration_to_seconds, parse_rate_per_second};
 use super::fields::{OPEN_MODEL, PlanFieldKind, field_range, scalar_fields};
+use super::file::PlanFile;
 use super::problem::ValidationProblem;
 use super::short_form::{ShortForm, add_load_defaults};
 use crate::json::{self, JsonError};
@@ -69,6 +69,21 @@ const EXPERIMENT_SPELLINGS: [Spelling; 3] = [
 ];
 
 impl Conversion {
+    /// A number in the field's unit, as people write it.
+    pub(super) fn add_unit(self, value: Value) -> Value {
+        match (self, value.as_f64()) {
+            (Conversion::Seconds, Some(s)) if s >= 0.0 => format!("{s}s").into(),
+            (Conversion::Milliseconds, Some(ms)) if ms > 0.0 && ms % 1e3 == 0.0 => {
+                format!("{}s", ms / 1e3).into()
+            }
+            (Conversion::Milliseconds, Some(ms)) => format!("{ms}ms").into(),
+            (_, Some(number)) if value.is_f64() && number >= 0.0 && number.fract() == 0.0 => {
+                (number as u64).into()
+            }
+            _ => value,
+        }
+    }
+
     fn apply(self, value: &Value) -> Result<Value, String> {
         let converted = match (self, value) {
             (Conversion::None, _) | (Conversion::Seconds | Conversion::Rate, Value::Number(_)) => {
@@ -97,61 +112,102 @@ impl Conversion {
     }
 }
 
-/// The saved path of a written one. A field of `load` or `cluster` needs no prefix, as in
-/// `clients`.
-fn find_spelling(path: &str) -> Option<(String, Conversion)> {
-    let (parent, name) = path.rsplit_once('.').unwrap_or(("", path));
-    if let Some(flow) = parent.trim_start_matches("load.").strip_prefix("flows.") {
-        return Some(match name {
-            "weight" => (format!("mix.{flow}"), Conversion::None),
-            "rate" => (format!("load.flows.{flow}.rate_per_s"), Conversion::Rate),
-            _ => (format!("load.flows.{flow}.{name}"), Conversion::None),
-        })
-        .filter(|(saved, _)| saved != path);
-    }
-    let is_index = |step: &str| step.parse::<usize>().is_ok();
-    let pattern =
-        Vec::from_iter(parent.split('.').map(|step| if is_index(step) { "*" } else { step }))
-            .join(".");
-
-    let found = PLAN_SPELLINGS.iter().find(|spelling| {
-        let is_short_name = parent.is_empty() && !spelling.object.contains('*');
-        spelling.written == name && (spelling.object == pattern || is_short_name)
-    });
-    if let Some(spelling) = found {
-        let parent = if parent.is_empty() { spelling.object } else { parent };
-        return Some((join_path(parent, spelling.saved), spelling.conversion));
-    }
-
-    // These short names differ from their paths only by the prefix.
-    let saved = match path {
-        "nodes" => "cluster.nodes",
-        "requests" => "load.requests",
-        "passes" => "load.passes",
-        "value_bytes" => "keys.value_bytes",
-        _ => return None,
+/// The path that a setting or a variant's change names, in the manual's words. A field of `load` or
+/// `cluster` needs no prefix, as in `clients`.
+pub fn resolve_path(name: &str) -> String {
+    let (parent, field) = name.rsplit_once('.').unwrap_or(("", name));
+    let flow = parent.trim_start_matches("load.").strip_prefix("flows.");
+    let of_section =
+        |spelling: &&Spelling| spelling.written == name && !spelling.object.contains('*');
+    let path = match (flow.filter(|flow| !flow.contains('.')), name) {
+        (Some(flow), _) if field == "weight" => format!("mix.{flow}"),
+        (Some(flow), _) => format!("load.flows.{flow}.{field}"),
+        (_, "nodes") => "cluster.nodes".into(),
+        (_, "requests" | "passes") => format!("load.{name}"),
+        (_, "value_bytes") => "keys.value_bytes".into(),
+        _ => join_path(PLAN_SPELLINGS.iter().find(of_section).map_or("", |it| it.object), name),
     };
-    Some((saved.into(), Conversion::None))
+    written_path(&path)
 }
 
-/// The path in a saved plan of a path or short name, as in `--set` and an experiment's changes.
+/// `load.entities` for `load.clients`.
 pub fn saved_path(path: &str) -> String {
-    find_spelling(path).map_or_else(|| path.into(), |(saved, _)| saved)
+    respell_path(path, |spelling| (spelling.written, spelling.saved))
 }
 
-/// A saved path in the manual's words: `load.clients` for `load.entities`.
-pub(super) fn written_path(path: &str) -> String {
+/// `load.clients` for `load.entities`.
+pub fn written_path(path: &str) -> String {
+    respell_path(path, |spelling| (spelling.saved, spelling.written))
+}
+
+/// The plan may be inside an experiment, so the path may have a prefix.
+fn respell_path(path: &str, names: fn(&Spelling) -> (&'static str, &'static str)) -> String {
+    let mut steps = Vec::from_iter(path.split('.'));
     // The names below these are the user's own, or belong to another format.
-    if ["cluster.sim", "cluster.custom", "mix"].iter().any(|start| path.starts_with(start)) {
-        return path.into();
+    let end = steps.iter().position(|step| ["sim", "custom", "mix", "data"].contains(step));
+    for index in 0..end.unwrap_or(steps.len()) {
+        let is_here = |spelling: &&Spelling| {
+            let pattern = Vec::from_iter(spelling.object.split_terminator('.'));
+            let parents = index.checked_sub(pattern.len()).map(|start| &steps[start..index]);
+            names(spelling).0 == steps[index]
+                && parents.is_some_and(|parents| {
+                    pattern.iter().zip(parents).all(|(step, own)| *step == "*" || step == own)
+                })
+        };
+        if let Some(spelling) = PLAN_SPELLINGS.iter().find(is_here) {
+            steps[index] = names(spelling).1;
+        }
     }
-    let steps = path.split('.').map(|step| written_name(step, &PLAN_SPELLINGS));
-    Vec::from_iter(steps).join(".")
+    steps.join(".")
+}
+
+/// How the written value of the field at `path` is converted.
+pub(super) fn conversion_of(path: &str) -> Conversion {
+    let saved = saved_path(path);
+    let name = saved.rsplit('.').next().filter(|name| !path.ends_with(name));
+    let spelling = PLAN_SPELLINGS.iter().find(|spelling| Some(spelling.saved) == name);
+    spelling.map_or(Conversion::None, |spelling| spelling.conversion)
+}
+
+/// The text of a field's saved value for its written one, and the reverse.
+pub fn translate_value<'a>(path: &str, text: &'a str) -> &'a str {
+    match (conversion_of(path), text) {
+        (Conversion::Negation, "true") => "false",
+        (Conversion::Negation, "false") => "true",
+        _ => text,
+    }
+}
+
+/// Gives the fields of a plan the manual's names. `convert` gets the saved value of each.
+pub(super) fn use_written_names(plan: &mut Value, convert: fn(Conversion, Value) -> Value) {
+    for Spelling { object: parent, written, saved, conversion } in PLAN_SPELLINGS {
+        let rename = |(name, value): (String, Value)| match value {
+            _ if name != saved => (name, value),
+            Value::Bool(is_off) if conversion == Conversion::Negation => {
+                (written.into(), (!is_off).into())
+            }
+            value => (written.into(), convert(conversion, value)),
+        };
+        for_each_object(plan, "", parent, &mut |object, _| {
+            *object = std::mem::take(object).into_iter().map(rename).collect();
+        });
+    }
+}
+
+/// The file's JSON with the manual's names. Numbers are in the units of their [fields](super::fields).
+pub(super) fn to_written_json(file: &PlanFile) -> Value {
+    let mut json = json!(file);
+    use_written_names(&mut json, |_, value| value);
+    json
 }
 
 fn written_name<'a>(saved: &'a str, spellings: &[Spelling]) -> &'a str {
     let found = spellings.iter().find(|spelling| spelling.saved == saved);
     found.map_or(saved, |spelling| spelling.written)
+}
+
+pub(super) fn to_pointer(path: &str) -> String {
+    format!("/{}", path.replace('.', "/"))
 }
 
 fn join_path(parent: &str, name: &str) -> String {
@@ -191,17 +247,17 @@ pub(super) fn for_each_object(
     }
 }
 
-/// The fields of `load` that a shorthand sets besides its own, by its short name or saved path.
+/// The fields of `load` that a shorthand sets besides its own, by its short name or path.
 /// docs/reference/plan.md has the table. A file gets them only where it has no value of its own.
 pub(super) fn implied_load_fields(shorthand: &str) -> Vec<(&'static str, Value)> {
     match shorthand {
-        "load.rate_per_s" => vec![("model", OPEN_MODEL.into())],
+        "load.rate" => vec![("model", OPEN_MODEL.into())],
         "load.requests" | "load.passes" => {
-            let max_duration_s = field_range("load.duration_s").max;
-            vec![("warmup_s", 0.into()), ("duration_s", max_duration_s.into())]
+            let max_duration_s = field_range("load.duration").max;
+            vec![("warmup", 0.into()), ("duration", max_duration_s.into())]
         }
-        "load.stages" => vec![("warmup_s", 0.into())],
-        "think" => vec![("think_jitter_ms", 0.into())],
+        "load.stages" => vec![("warmup", 0.into())],
+        "think" => vec![("think_jitter", 0.into())],
         _ => Vec::new(),
     }
 }
@@ -265,7 +321,7 @@ impl<'t> WrittenFile<'t> {
         }
         let problems = std::mem::take(&mut self.problems);
         if !problems.is_empty() {
-            return Err(self.locate(problems));
+            return Err(self.locate_saved(problems));
         }
         let read =
             if self.is_changed { json::from_value(&root) } else { json::parse_json(self.text) };
@@ -273,12 +329,17 @@ impl<'t> WrittenFile<'t> {
             if self.is_short && error.valid_fields.iter().any(|name| name == "cluster") {
                 error.valid_fields.extend(ShortForm::FIELDS.map(String::from));
             }
-            self.locate(vec![describe_json_error(error)])
+            self.locate_saved(vec![describe_json_error(error)])
         })
     }
 
     /// Gives the problems the names and the lines that their fields have in the text.
     pub fn locate(&self, mut problems: Vec<ValidationProblem>) -> Vec<ValidationProblem> {
+        problems.iter_mut().for_each(|problem| problem.field = saved_path(&problem.field));
+        self.locate_saved(problems)
+    }
+
+    fn locate_saved(&self, mut problems: Vec<ValidationProblem>) -> Vec<ValidationProblem> {
         /// Each line costs a pass over the text.
         const MAX_LOCATED_PROBLEMS: usize = 100;
         let has_lines = self.text.trim_ascii_end().contains(&b'\n');
@@ -318,7 +379,7 @@ impl<'t> WrittenFile<'t> {
         let has_rate = stages.chain(plan.get("load")).any(|part| part.get("rate").is_some());
         PLAN_SPELLINGS.iter().for_each(|spelling| self.respell(plan, prefix, spelling));
         for path in ["cluster.nodes", "thresholds", "chaos"] {
-            if let Some(list) = plan.pointer_mut(&format!("/{}", path.replace('.', "/"))) {
+            if let Some(list) = plan.pointer_mut(&to_pointer(path)) {
                 self.normalize_list(path, list);
             }
         }
@@ -326,7 +387,7 @@ impl<'t> WrittenFile<'t> {
 
         let Some(Value::Object(load)) = plan.get_mut("load") else { return };
         if has_rate {
-            self.add_implied_fields(load, "load.rate_per_s");
+            self.add_implied_fields(load, "load.rate");
         }
         for limit in ["requests", "passes"] {
             if load.get(limit).is_some_and(|count| count != 0) {
@@ -362,7 +423,7 @@ impl<'t> WrittenFile<'t> {
     /// Programs may write a whole number as `10.0`.
     fn normalize_whole_numbers(&mut self, plan: &mut Value) {
         for field in scalar_fields().filter(|field| field.kind == PlanFieldKind::Integer) {
-            let value = plan.pointer_mut(&format!("/{}", field.path.replace('.', "/")));
+            let value = plan.pointer_mut(&to_pointer(&saved_path(&field.path)));
             if let Some(value) = value.filter(|value| value.is_f64())
                 && let Ok(whole) = value.as_f64().unwrap_or_default().to_string().parse::<u32>()
             {
@@ -374,7 +435,8 @@ impl<'t> WrittenFile<'t> {
 
     fn add_implied_fields(&mut self, load: &mut Map<String, Value>, shorthand: &str) {
         for (field, value) in implied_load_fields(shorthand) {
-            load.entry(field).or_insert(value);
+            let path = saved_path(&format!("load.{field}"));
+            load.entry(path.trim_start_matches("load.")).or_insert(value);
         }
         self.is_changed = true;
     }
@@ -438,8 +500,10 @@ impl<'t> WrittenFile<'t> {
     fn normalize_changes(&mut self, changes: &mut Map<String, Value>, path: &str) {
         let has_rate = ["rate", "load.rate"].iter().any(|name| changes.contains_key(*name));
         for written in Vec::from_iter(changes.keys().cloned()) {
-            if let Some((saved, conversion)) = find_spelling(&written) {
-                self.rename(changes, path, &written, &saved, conversion);
+            let resolved = resolve_path(&written);
+            let saved = saved_path(&resolved);
+            if saved != written {
+                self.rename(changes, path, &written, &saved, conversion_of(&resolved));
             }
         }
         if has_rate {
@@ -575,6 +639,20 @@ thresholds:
             assert_eq!(detect_written_kind(text.as_bytes()), Some(WrittenKind::Plan));
             assert_eq!(plan_to_json(&read(text).unwrap()), saved);
             assert_eq!(plan_to_json(&read(&text.replace('\n', "\r\n")).unwrap()), saved);
+        }
+    }
+
+    #[test]
+    fn paths_are_translated_only_where_the_names_are_fwits_own() {
+        for (written, saved) in [
+            ("base.load.clients", "base.load.entities"),
+            ("cluster.nodes.0.extra_addresses.1", "cluster.nodes.0.lanes.1"),
+            ("load.flows.rate.rate", "load.flows.rate.rate_per_s"),
+            ("load.flows.a.clients", "load.flows.a.clients"),
+            ("mix.sticky", "mix.sticky"),
+            ("protocol", "protocol"),
+        ] {
+            assert_eq!([super::written_path(saved), super::saved_path(written)], [written, saved]);
         }
     }
 

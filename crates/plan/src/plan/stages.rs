@@ -136,6 +136,12 @@ fn parse_level(text: &str) -> Result<f64, &'static str> {
     level.filter(|level| *level >= 0.0).ok_or("its level is not a number from 0 up")
 }
 
+/// Like [`format_stages`], also for stages that are invalid.
+pub(super) fn format_stage_entries(load: &LoadSection) -> String {
+    let stages = load.stages.iter().map(|entry| validate_stage(entry, load.is_open(), drop));
+    format_stages(&Vec::from_iter(stages))
+}
+
 /// Formats stages in the notation that [`parse_stages`] reads.
 pub(super) fn format_stages(stages: &[LoadStage]) -> String {
     let part = |ScheduledStage { from, stage, .. }: ScheduledStage<'_>| {
@@ -211,7 +217,7 @@ fn validate_stage(entry: &StageEntry, is_open: bool, mut report: impl FnMut(Stri
     }
 
     let target = level.unwrap_or_default();
-    let max_level = field_range(if is_open { "load.rate_per_s" } else { "load.entities" }).max;
+    let max_level = field_range(if is_open { "load.rate" } else { "load.clients" }).max;
     if !(0.0..=max_level).contains(&target) || (!is_open && target.fract() != 0.0) {
         let kind = if is_open { "a number" } else { "a whole number" };
         report(format!("its level {target} is out of range: {kind} from 0 to {max_level}"));
@@ -232,7 +238,7 @@ fn validate_stage(entry: &StageEntry, is_open: bool, mut report: impl FnMut(Stri
 }
 
 fn max_duration_s() -> f64 {
-    field_range("load.duration_s").max
+    field_range("load.duration").max
 }
 
 #[cfg(test)]

@@ -73,6 +73,7 @@ fn build_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
         data: file.data.clone(),
         thresholds,
         chaos,
+        source: Default::default(),
     })
 }
 
@@ -117,7 +118,7 @@ fn resolve_protocol(
             .copied()
             .collect::<Vec<_>>();
         collector.add(
-            "cluster.dialect",
+            "cluster.protocol",
             format!(
                 "“{}” is not known; {}",
                 file.protocol,
@@ -177,7 +178,7 @@ fn resolve_simulated_cluster(
         match all.iter().find(|n| n.url == node.url) {
             Some(known) if node.extra_addresses.is_empty() => node.name.clone_from(&known.name),
             Some(_) => problems.add(
-                &format!("cluster.nodes.{i}.lanes"),
+                &format!("cluster.nodes.{i}.extra_addresses"),
                 "a simulated node has no extra addresses: its clients share no browser",
             ),
             None => problems.add(
@@ -199,13 +200,13 @@ fn validate_load(
     let file = &plan.load;
     let is_shared = has_shared_load(plan, protocol);
     if is_shared {
-        problems.check_field_range("load.entities", f64::from(file.clients));
+        problems.check_field_range("load.clients", f64::from(file.clients));
     } else if protocol.is_some() {
         refuse_unused_shared_load(file, problems);
     }
-    problems.check_field_range("load.warmup_s", file.warmup_s);
-    problems.check_field_range("load.duration_s", file.duration_s);
-    problems.check_field_range("load.timeout_ms", file.timeout_ms);
+    problems.check_field_range("load.warmup", file.warmup_s);
+    problems.check_field_range("load.duration", file.duration_s);
+    problems.check_field_range("load.timeout", file.timeout_ms);
     problems.check_field_range("load.queue_max", f64::from(file.queue_max.unwrap_or(1)));
     let limit = validate_count_limit(file, problems);
 
@@ -237,7 +238,8 @@ fn validate_load(
 
 /// False if the mix has only flows with their own load. Without a protocol, it may have.
 fn has_shared_load(file: &PlanFile, protocol: Option<&Protocol>) -> bool {
-    let weights = protocol.map(|protocol| list_weights(file, protocol)).unwrap_or_default();
+    let weights =
+        protocol.map(|protocol| file.weights_for(protocol.source_file())).unwrap_or_default();
     let is_shared =
         |(name, weight): &(String, u32)| *weight > 0 && !file.load.flows.contains_key(name);
     file.load.flows.is_empty() || weights.iter().any(is_shared)
@@ -258,7 +260,7 @@ fn validate_count_limit(file: &LoadSection, problems: &mut ProblemCollector) -> 
     if file.warmup_s > 0.0 {
         let unit = limit.unit.plural();
         let text = format!("must be 0 with a number of {unit}, because all of them are measured");
-        problems.add("load.warmup_s", text);
+        problems.add("load.warmup", text);
     }
     Some(limit)
 }
@@ -268,19 +270,15 @@ fn validate_open_model(
     is_shared: bool,
     problems: &mut ProblemCollector,
 ) -> LoadModel {
-    let think_times =
-        [("load.think_ms", file.think_ms), ("load.think_jitter_ms", file.think_jitter_ms)];
+    let think_times = [("load.think", file.think_ms), ("load.think_jitter", file.think_jitter_ms)];
     for (field, value) in think_times {
         if value.is_some() {
             problems.add(field, "belongs to the closed model: the open one has no think time");
         }
     }
 
-    let rate_per_s = if is_shared {
-        checked_or_default("load.rate_per_s", file.rate_per_s, problems)
-    } else {
-        0.0
-    };
+    let rate_per_s =
+        if is_shared { checked_or_default("load.rate", file.rate_per_s, problems) } else { 0.0 };
     let arrivals = match file.arrivals.as_deref() {
         None | Some("poisson") => ArrivalDistribution::Poisson,
         Some("constant") => ArrivalDistribution::Constant,
@@ -301,11 +299,11 @@ fn validate_closed_model(file: &LoadSection, problems: &mut ProblemCollector) ->
         );
     }
     if file.rate_per_s.is_some() || file.arrivals.is_some() {
-        problems.add("load.rate_per_s", "belongs to the open model: set \"model\": \"open\"");
+        problems.add("load.rate", "belongs to the open model: set \"model\": \"open\"");
     }
 
-    let think_ms = checked_or_default("load.think_ms", file.think_ms, problems);
-    let jitter_ms = checked_or_default("load.think_jitter_ms", file.think_jitter_ms, problems);
+    let think_ms = checked_or_default("load.think", file.think_ms, problems);
+    let jitter_ms = checked_or_default("load.think_jitter", file.think_jitter_ms, problems);
     LoadModel::Closed {
         think: Micros::from_millis(think_ms),
         jitter: Micros::from_millis(jitter_ms),
@@ -328,16 +326,6 @@ fn apply_stages(load: &mut LoadConfig) {
     }
 }
 
-/// Of each operation and flow. A flow with its own load is on, unless `mix` gives it 0.
-fn list_weights(file: &PlanFile, protocol: &Protocol) -> Vec<(String, u32)> {
-    let mut weights = protocol.source_file().default_mix();
-    for (name, weight) in weights.iter_mut().filter(|_| !file.mix.is_empty()) {
-        let written = file.mix.get(name).copied();
-        *weight = written.unwrap_or_else(|| file.load.flows.contains_key(name).into());
-    }
-    weights
-}
-
 /// Validates the weights of a plan's operations.
 fn validate_mix(
     file: &PlanFile,
@@ -345,7 +333,7 @@ fn validate_mix(
     problems: &mut ProblemCollector,
 ) -> Vec<(String, u32)> {
     let Some(protocol) = protocol else { return Vec::new() };
-    let mut weights = list_weights(file, protocol);
+    let mut weights = file.weights_for(protocol.source_file());
     for (name, weight) in &file.mix {
         if !weights.iter().any(|(known, _)| known == name) {
             let known: Vec<_> = weights.iter().map(|(name, _)| name.as_str()).collect();

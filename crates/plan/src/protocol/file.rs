@@ -24,7 +24,8 @@ pub use self::responses::{
     BodyConditionSpec, CaptureSpec, ExpectationList, ExpectationSpec, ResponseRuleSpec,
     ValueEncoding, ValueExtractorSpec,
 };
-pub(crate) use self::written_request::{FORM_CONTENT_TYPE, WrittenRequest, decode_form};
+pub(crate) use self::written_request::WrittenRequest;
+pub use self::written_request::{FORM_CONTENT_TYPE, decode_form};
 pub use super::capture_pattern::CapturePattern;
 
 /// The current version of the format.

@@ -6,6 +6,8 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Deserializer};
 
+use crate::secret::{has_placeholder, is_mask};
+
 /// Headers that a browser does not let pages set (Fetch standard: forbidden request-headers), in
 /// addition to those that begin with `proxy-` and `sec-`.
 const FORBIDDEN_HEADERS: [&str; 21] = [
@@ -75,7 +77,7 @@ pub(super) fn encode_basic_credentials(pair: &str) -> String {
     format!("{BASIC_SCHEME}{}", STANDARD.encode(pair))
 }
 
-/// Reads a map of headers, and encodes Basic credentials that have no placeholder.
+/// Reads a map of headers, and encodes Basic credentials that have no placeholder and no mask.
 pub(super) fn deserialize_headers<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, String>, D::Error> {
@@ -83,7 +85,8 @@ pub(super) fn deserialize_headers<'de, D: Deserializer<'de>>(
     let mut headers = BTreeMap::<String, String>::deserialize(deserializer)?;
     for (name, value) in &mut headers {
         let pair = plain_basic_credentials(name, value);
-        if let Some(pair) = pair.filter(|pair| !pair.replace(DOLLAR, "").contains("${")) {
+        let is_complete = |pair: &&str| !has_placeholder(pair) && !pair.splitn(2, ':').any(is_mask);
+        if let Some(pair) = pair.filter(is_complete) {
             *value = encode_basic_credentials(&pair.replace(DOLLAR, "$"));
         }
     }

@@ -11,11 +11,12 @@ use crate::protocol::{encode_query_value, percent_decode};
 
 /// The members whose texts are sent, expected or shown. The others have names and keywords, which
 /// the plan needs as they are.
-const FREE_TEXT_MEMBERS: [&str; 14] = [
+const FREE_TEXT_MEMBERS: [&str; 15] = [
     "path",
     "path_with_key",
     "headers",
     "body",
+    "json",
     "form",
     "send",
     "multipart",
@@ -41,6 +42,11 @@ pub(super) fn edit_free_texts(json: &mut Value, edit: TextEditor) {
     edit_within(None, json, edit);
 }
 
+/// Whether a step of the short form has its path under this name.
+pub(super) fn is_method(name: &str) -> bool {
+    ["get", "post", "put", "patch", "delete", "head", "options"].contains(&name)
+}
+
 fn edit_within(place: Option<&str>, json: &mut Value, edit: TextEditor) {
     match (json, place) {
         (Value::String(text), Some(place)) => edit(place, text),
@@ -51,6 +57,12 @@ fn edit_within(place: Option<&str>, json: &mut Value, edit: TextEditor) {
             for (name, value) in members {
                 // A variant's change has a path as its name.
                 let own = || name.split('.').find(|part| FREE_TEXT_MEMBERS.contains(part));
+                // The places of the short form have the names that they get in the long one.
+                let own = || match own() {
+                    Some("json" | "form") => Some("body"),
+                    None if is_method(name) && value.is_string() => Some("path"),
+                    own => own,
+                };
                 edit_within(place.or_else(own), value, edit);
             }
         }

@@ -9,7 +9,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::copies::{KnownSecrets, edit_free_texts};
+use super::copies::{KnownSecrets, edit_free_texts, is_method};
 use super::gateway_tokens::{GATEWAY_TOKEN_PREFIX, without_gateway_tokens};
 use super::mask_style::{MaskStyle, copy_mask, fingerprint_mask, is_marked_mask, is_mask};
 use super::names::{
@@ -18,6 +18,7 @@ use super::names::{
     is_secret_header, is_secret_segment, looks_like_api_key, mentions_password, segment_literals,
     split_range,
 };
+use crate::json::text_of_value;
 use crate::protocol::{
     BASIC_SCHEME, encode_form_template, encode_query_value, percent_decode, placeholder_names,
     plain_basic_credentials,
@@ -25,6 +26,10 @@ use crate::protocol::{
 
 /// Bounds the nesting that the path of a variant's change causes.
 const MAX_PATH_SEGMENTS: usize = 16;
+
+/// The members that have a request, or in the short form a list of them.
+const PARENTS_OF_REQUESTS: [&str; 7] =
+    ["request", "steps", "cleanup", "setup", "client_setup", "client_teardown", "teardown"];
 
 /// A credential that is written into a header or field.
 #[allow(missing_debug_implementations, reason = "holds a secret")]
@@ -109,16 +114,33 @@ impl SecretVisitor<'_> {
         }
     }
 
-    /// Edits the values of a protocol's flows that reach a credential. Its requests were visited.
-    fn visit_fixed_values(&mut self, flows: &mut Value) {
-        let flows = flows.as_object_mut().into_iter().flat_map(|flows| flows.values_mut());
-        let steps = flows.filter_map(Value::as_array_mut).flatten();
+    /// Edits the values of a flow that reach a credential. Its requests were visited.
+    fn visit_fixed_values(&mut self, flow: &mut Value) {
+        let steps = if flow.is_array() { Some(flow) } else { flow.get_mut("steps") };
+        let steps = steps.and_then(Value::as_array_mut).into_iter().flatten();
         for (name, value) in steps.filter_map(|step| step.get_mut("set")?.as_object_mut()).flatten()
         {
             if let Value::String(value) = value
                 && self.secret_variables.contains(name)
             {
                 self.visit_field(name, value);
+            }
+        }
+    }
+
+    /// Edits the field `basic` of the short form, whose parts YAML may have read as numbers.
+    fn visit_basic(&mut self, basic: &mut Value) {
+        let before = ["user", "password"].map(|name| match &basic[name] {
+            Value::Null => String::new(),
+            part => text_of_value(part).0.into_owned(),
+        });
+        let [mut user, mut password] = before.clone();
+        self.visit_basic_credentials(&mut user, &mut password);
+        for ((name, part), before) in
+            [("user", user), ("password", password)].into_iter().zip(before)
+        {
+            if part != before {
+                basic[name] = part.into();
             }
         }
     }
@@ -134,7 +156,8 @@ impl SecretVisitor<'_> {
             }
             _ => return,
         };
-        let is_request = parent == "request"
+        let is_request = PARENTS_OF_REQUESTS.contains(&parent)
+            || members.iter().any(|(name, value)| is_method(name) && value.is_string())
             || members.get("path").is_some_and(Value::is_string)
             || members.contains_key("send");
         for (member, value) in &mut *members {
@@ -155,7 +178,9 @@ impl SecretVisitor<'_> {
                 }
                 ("prefix", Value::String(prefix)) if parent == "auth" => self.visit_prefix(prefix),
                 ("path" | "path_with_key", Value::String(path)) => self.visit_path(path),
-                ("body" | "form" | "send" | "multipart", body) if is_request => {
+                (method, Value::String(path)) if is_method(method) => self.visit_path(path),
+                ("basic", basic @ Value::Object(_)) => self.visit_basic(basic),
+                ("body" | "json" | "form" | "send" | "multipart", body) if is_request => {
                     self.visit_body(body);
                 }
                 (path, value) if path.starts_with("cluster.custom") => {
@@ -164,9 +189,9 @@ impl SecretVisitor<'_> {
                 (_, value) => self.visit(member, value),
             }
         }
-        if let Some(flows) = members.get_mut("flows") {
-            self.visit_fixed_values(flows);
-        }
+        let flows = members.get_mut("flows").and_then(Value::as_object_mut);
+        flows.into_iter().flatten().for_each(|(_, flow)| self.visit_fixed_values(flow));
+        members.get_mut("steps").into_iter().for_each(|steps| self.visit_fixed_values(steps));
     }
 
     /// Edits a key that was written after the scheme in `auth.prefix`.
@@ -327,7 +352,7 @@ pub fn redact_plan_secrets(json: &mut Value) -> Vec<LiteralSecret> {
     redact_with_supplied(json, &[])
 }
 
-fn redact_with_supplied(json: &mut Value, supplied: &[String]) -> Vec<LiteralSecret> {
+pub(crate) fn redact_with_supplied(json: &mut Value, supplied: &[String]) -> Vec<LiteralSecret> {
     let mut found = Masker::mask_all(json, supplied, |visitor, json| visitor.visit("", json));
     remove_gateway_tokens(json, &mut found);
     found

@@ -87,7 +87,7 @@ pub(super) fn mark_of_mask(text: &str) -> Option<&str> {
     Some(mark.strip_suffix(COPY_MASK_END).unwrap_or(mark)).filter(|mark| *mark != "1")
 }
 
-pub(super) fn is_mask(text: &str) -> bool {
+pub(crate) fn is_mask(text: &str) -> bool {
     let is_numbered = |style: MaskStyle| {
         style.numbered_mask(mark_of_mask(text).and_then(|mark| mark.parse().ok()).unwrap_or(1))
             == text

@@ -132,7 +132,7 @@ fn a_recording_of_forms_becomes_a_login_and_steps() {
         !compile_protocol("custom", imported.file.clone()).unwrap().operations()[0].has_captures()
     );
     assert!(
-        imported.file.keeps_cookies()
+        !imported.file.keeps_cookies()
             && imported.needs_users()
             && imported.file.operations.len() == 8
     );
@@ -145,12 +145,20 @@ fn a_recording_of_forms_becomes_a_login_and_steps() {
     for expected in [
         "${group_id_2} in GET /groups/${group_id_2}/change/ and 1 more comes from",
         "(POST /logout) is off: it logs out.",
+        "add “cookies: true” if it sets a cookie",
         "Left out, because it got the status 404 in the recording: GET /missing.",
         "is off: it may delete any existing record that GET /groups/ returns.",
     ] {
         assert!(notes.contains(expected), "{notes}");
     }
     assert!(!format!("{imported:?}").contains("SECRET"));
+}
+
+#[test]
+fn a_recorded_cookie_gives_each_client_a_jar() {
+    let mut entries = admin_recording();
+    entries[2]["request"]["headers"] = json!([{ "name": "Cookie", "value": "sid=SECRETsid" }]);
+    assert!(import(&har(&entries)).file.keeps_cookies());
 }
 
 #[test]

@@ -467,7 +467,7 @@ pub(super) fn describe_setup_changes(before: &LibraryCard, card: &LibraryCard) -
         for difference in diff_plan_json(&[&before.plan, &card.plan]) {
             let field = &difference.field;
             if field != "seed" && !is_generated_field(field) {
-                let values = difference.values.iter().map(|value| format_field_value(field, value));
+                let values = difference.values.iter().map(|value| format_field_value(value));
                 changes.push(format!(
                     "{}: {}",
                     field_label(field),

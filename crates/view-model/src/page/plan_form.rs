@@ -1,13 +1,13 @@
 //! The logic of the plan form, which works on drafts that need not be valid plans yet.
 
-use fwit_plan::plan::fields::{NO_CHOICE, field_label};
-use fwit_plan::plan::name::{self, GeneratedNameParts};
+use std::collections::BTreeMap;
+
+use fwit_plan::plan::fields::field_label;
 use fwit_plan::plan::{
-    NodeConfig, NodeDraft, PlanDraft, PlanFieldKind, SIM_PRESETS, ValidationProblem, default_nodes,
-    preset_mix_for_protocol, preset_sim_cluster, sim_cluster_to_json, sim_node_index, stages,
+    NodeEntry, Plan, PlanDraft, PlanFieldKind, Routing, SIM_PRESETS, ValidationProblem,
+    default_nodes, preset_mix_for_protocol, preset_plan, preset_sim_cluster,
 };
-use fwit_plan::protocol::file::ProtocolFile;
-use fwit_plan::protocol::{CUSTOM_PROTOCOL, LEADERLESS_PROTOCOLS};
+use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_quantities::units::capitalize;
 
 pub use super::host::is_loopback_host;
@@ -16,14 +16,14 @@ pub use super::host::is_loopback_host;
 pub fn sort_problems_in_form_order(problems: &mut [ValidationProblem]) {
     const FIELD_ORDER: [&str; 17] = [
         "",
-        "cluster.dialect",
+        "cluster.protocol",
         "cluster.custom",
         "cluster.nodes",
         "cluster.trusted_origins",
         "cluster.sim",
         "name",
-        "load.entities",
-        "load.duration_s",
+        "load.clients",
+        "load.duration",
         "load.",
         "thresholds",
         "chaos",
@@ -52,11 +52,16 @@ pub fn problem_messages_for_field(problems: &[ValidationProblem], field: &str) -
         let text = if problem.field == target {
             problem.message.clone()
         } else {
-            format!("{} {}", field_label(&problem.field), problem.message)
+            describe_with_label(problem)
         };
         list.push(capitalize(&text));
     }
     list
+}
+
+/// `Stages: no stage has any load`.
+pub fn describe_with_label(problem: &ValidationProblem) -> String {
+    format!("{}: {}", field_label(&problem.field), problem.message)
 }
 
 /// The control that shows a problem of this field. Problems of a single extra address are shown at
@@ -64,7 +69,9 @@ pub fn problem_messages_for_field(problems: &[ValidationProblem], field: &str) -
 pub fn control_path_for_field(field: &str) -> String {
     let parts: Vec<&str> = field.split('.').collect();
     match parts.as_slice() {
-        ["cluster", "nodes", i, "lanes", _] => format!("cluster.nodes.{i}.lanes"),
+        ["cluster", "nodes", i, "extra_addresses", _] => {
+            format!("cluster.nodes.{i}.extra_addresses")
+        }
         ["cluster", "nodes", _, "url"] => "cluster.nodes".into(),
         ["format" | "version"] => String::new(),
         ["thresholds", ..] => "thresholds".into(),
@@ -97,95 +104,92 @@ pub fn input_mode(kind: PlanFieldKind) -> &'static str {
     }
 }
 
-/// Switches a draft back to the user's cluster: to its previous addresses, or to those of the local
-/// cluster.
-pub fn use_own_cluster(draft: &mut PlanDraft) {
-    edit_draft_updating_name(draft, |draft| {
-        select_protocol(draft, "insi");
-        draft.nodes.retain(|n| sim_node_index(&n.url).is_none());
-        if draft.nodes.is_empty() {
-            let node = |n: NodeConfig| NodeDraft {
-                raft: None,
-                admin: None,
-                name: n.name,
-                url: n.url.to_string(),
-                extra_addresses: String::new(),
-            };
-            draft.nodes = default_nodes().into_iter().map(node).collect();
+/// Switches a simulated draft to the local cluster.
+pub fn use_local_cluster(draft: &mut PlanDraft) {
+    select_protocol(draft, "insi");
+    let node = |node: fwit_plan::plan::NodeConfig| NodeEntry::new(node.name, node.url.to_string());
+    draft.edit_nodes(|nodes| *nodes = default_nodes().into_iter().map(node).collect());
+}
+
+/// Gives each node without a name the first unused one: `n1`, `n2` …
+pub fn name_unnamed_nodes(nodes: &mut [NodeEntry]) {
+    for index in 0..nodes.len() {
+        let is_free = |name: &String| nodes.iter().all(|node| node.name.trim() != name);
+        if nodes[index].name.is_empty() {
+            nodes[index].name =
+                (1..u32::MAX).map(|i| format!("n{i}")).find(is_free).unwrap_or_default();
         }
-    });
-}
-
-/// Replaces the nodes of a draft. Nodes without a name get one.
-pub fn draft_with_nodes(mut draft: PlanDraft, nodes: &[(String, String)]) -> PlanDraft {
-    edit_draft_updating_name(&mut draft, |draft| {
-        draft.nodes.clear();
-        for (name, url) in nodes {
-            let name = if name.is_empty() { next_unused_node_name(draft) } else { name.clone() };
-            draft.nodes.push(NodeDraft {
-                raft: None,
-                admin: None,
-                name,
-                url: url.clone(),
-                extra_addresses: String::new(),
-            });
-        }
-    });
-    draft
-}
-
-/// The first unused name for a node: `n1`, `n2` …
-pub fn next_unused_node_name(draft: &PlanDraft) -> String {
-    let taken = |name: &str| draft.nodes.iter().any(|n| n.name.trim() == name);
-    (1..).map(|i| format!("n{i}")).find(|name| !taken(name)).unwrap_or_default()
-}
-
-/// The draft of a preset. It keeps the nodes of `draft`, if there are any.
-pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
-    let preset = fwit_plan::plan::preset_plan(preset_name)?;
-    let mut new = PlanDraft::from_plan(&preset);
-    if draft.nodes.iter().any(|n| !n.url.trim().is_empty()) {
-        new.nodes.clone_from(&draft.nodes);
     }
-    new.trusted_origins.clone_from(&draft.trusted_origins);
-    // A preset for a simulated cluster has its own protocol and parameters. An empty form has none.
-    let is_empty = draft.protocol == CUSTOM_PROTOCOL && draft.custom.trim().is_empty();
+}
+
+/// The draft of a preset, with the nodes and the requests of `draft`. That of a simulated cluster has
+/// its own.
+pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
+    let preset = preset_plan(preset_name)?;
+    let mut new = PlanDraft::from_plan(&preset);
+    let is_empty = draft.protocol() == CUSTOM_PROTOCOL && draft.protocol_file().is_none();
     if !new.is_simulated() && !is_empty {
-        new.protocol = draft.protocol.clone();
-        new.sim = draft.sim.clone();
-        new.custom.clone_from(&draft.custom);
-        new.adapt_to_new_protocol();
-        new.data.clone_from(&draft.data);
-        new.set_field_text("cleanup", draft.field_text("cleanup").unwrap_or_default());
+        let (mut own, preset_nodes) = (draft.document().clone(), new.nodes().to_vec());
+        own.use_long_form().ok()?;
+        own.remove("mix");
+        new.edit(|document| {
+            document.replace_requests(&own)?;
+            let mut kept =
+                ["data", "cleanup"].into_iter().filter_map(|it| Some((it, own.get(it)?)));
+            kept.try_for_each(|(name, value)| document.set(name, value.clone()))
+        })
+        .ok()?;
+        if new.nodes().is_empty() && !new.is_simulated() {
+            new.edit_nodes(|nodes| *nodes = preset_nodes);
+        }
+        new.adapt_to_protocol();
         if preset.keys.preload {
             apply_preset_mix(&mut new, preset_name)?;
         }
     }
     // The routing of a simulated example is part of it.
-    if new.routing.is_stickiness() {
-        new.routing = draft.routing.clone();
-    }
-    if name::is_default_name(&new.name) {
-        new.name = automatic_plan_name(&new);
+    if preset.routing.is_stickiness() {
+        new.set_routing(&routing_to_keep(draft));
     }
     Some(new)
 }
 
+/// Clients that have no choice yet will stick to the leader.
+fn routing_to_keep(draft: &PlanDraft) -> Routing {
+    if draft.file().has_routing() { draft.file().routing() } else { Routing::LEADER }
+}
+
 /// Whether a draft equals the preset, apart from nodes, routing and name.
 pub fn matches_preset(draft: &PlanDraft, preset_name: &str) -> bool {
+    let plan_of = |draft: &PlanDraft| Some(Plan { name: String::new(), ..draft.to_plan().ok()? });
     apply_preset(draft, preset_name).is_some_and(|mut preset| {
-        preset.name.clone_from(&draft.name);
-        preset.has_automatic_name = draft.has_automatic_name;
-        preset == *draft
+        preset.native.clone_from(&draft.native);
+        plan_of(&preset).is_some_and(|preset| Some(preset) == plan_of(draft))
     })
 }
 
-/// Chooses another protocol. A YCSB workload keeps its shares of reads and updates.
+/// Chooses a built-in protocol. Operations that it also has keep their weights, and a YCSB workload
+/// its shares of reads and updates.
 pub fn select_protocol(draft: &mut PlanDraft, protocol: &str) {
-    draft.protocol = protocol.into();
-    draft.adapt_to_new_protocol();
-    // The deletes of another protocol may not be as safe.
-    draft.set_field_text("cleanup", NO_CHOICE);
+    let (routing, was_built_in) = (routing_to_keep(draft), draft.protocol() != CUSTOM_PROTOCOL);
+    let earlier = if was_built_in { draft.file().mix.clone() } else { Default::default() };
+    // The document can be expanded before and after this edit.
+    drop(draft.edit(|document| {
+        document.use_long_form()?;
+        // The deletes of another protocol may not be as safe.
+        let dependent = ["cluster.custom", "cluster.sim", "load.flows", "mix", "cleanup"];
+        dependent.into_iter().for_each(|path| document.remove(path));
+        document.set("cluster.protocol", protocol.into())
+    }));
+    if !earlier.is_empty() {
+        let mut weights = draft.file().weights();
+        for (name, weight) in &mut weights {
+            *weight = earlier.get(name).copied().unwrap_or(*weight);
+        }
+        draft.set("mix", BTreeMap::from_iter(weights));
+    }
+    draft.set_routing(&routing);
+    draft.adapt_to_protocol();
     if let Some(preset_name) = ycsb_preset_name(draft) {
         // If the protocol can't run the workload, the adapted mix stays.
         apply_preset_mix(draft, &preset_name);
@@ -194,73 +198,32 @@ pub fn select_protocol(draft: &mut PlanDraft, protocol: &str) {
 
 /// A draft does not record its preset. A YCSB workload shows in its name and its preloaded keys.
 fn ycsb_preset_name(draft: &PlanDraft) -> Option<String> {
-    let is_ycsb = draft.is_switch_on("keys.preload") && draft.name.starts_with("YCSB");
-    is_ycsb.then(|| draft.name.to_lowercase())
+    let file = draft.file();
+    (file.keys.preload && file.name.starts_with("YCSB")).then(|| file.name.to_lowercase())
 }
 
 /// `None` if the draft's protocol can't run the preset.
 fn apply_preset_mix(draft: &mut PlanDraft, preset_name: &str) -> Option<()> {
     let mix = preset_mix_for_protocol(preset_name, &*draft.resolve_protocol()?)?;
-    draft.mix = mix.into_iter().map(|(op, weight)| (op, weight.to_string())).collect();
+    draft.set("mix", BTreeMap::from_iter(mix));
     Some(())
-}
-
-/// The automatic name of a draft, which is the name that its plan would get. It also works for
-/// drafts that are not valid plans yet.
-pub fn automatic_plan_name(draft: &PlanDraft) -> String {
-    // Plain URLs are named as in `fwit run URL`.
-    if draft.protocol == CUSTOM_PROTOCOL
-        && let Ok(plan) = draft.to_plan()
-        && !plan.cluster.protocol.sends_status_requests()
-    {
-        return plan.name_from_urls();
-    }
-    let level = if draft.is_open_model() { "load.rate_per_s" } else { "load.entities" };
-    let level = draft.field_text(level).unwrap_or_default();
-    let stages = stages::parse_stages(&draft.stages).unwrap_or_default();
-    let scenario =
-        || simulated_cluster_preset_name(draft).unwrap_or(name::CUSTOM_SCENARIO_NAME).to_string();
-    let parts = GeneratedNameParts {
-        scenario: draft.is_simulated().then(scenario),
-        load_label: name::format_load_label(draft.is_open_model(), level.trim(), &stages),
-        routing: draft.routing_label(),
-        nodes: draft.nodes.iter().filter(|n| !n.url.trim().is_empty()).count(),
-    };
-    parts.name()
-}
-
-/// Changes a draft. An automatic name follows, unless the change is one of the name.
-pub fn edit_draft_updating_name(draft: &mut PlanDraft, change: impl FnOnce(&mut PlanDraft)) {
-    let name = draft.name.clone();
-    change(draft);
-    if draft.has_automatic_name && draft.name == name {
-        draft.name = automatic_plan_name(draft);
-    }
 }
 
 /// The name of the simulated cluster in a draft. `None` if its parameters are not those of a
 /// preset.
 pub fn simulated_cluster_preset_name(draft: &PlanDraft) -> Option<&'static str> {
-    SIM_PRESETS
-        .iter()
-        .map(|p| p.name)
-        .find(|name| preset_sim_cluster(name).is_some_and(|s| sim_cluster_to_json(&s) == draft.sim))
+    let sim = draft.to_plan().ok().and_then(|plan| plan.cluster.sim);
+    let sim = sim.as_ref().or(draft.file().cluster.sim.as_ref())?;
+    SIM_PRESETS.iter().map(|p| p.name).find(|name| preset_sim_cluster(name).as_ref() == Some(sim))
 }
 
 /// Whether the nodes of a draft's protocol report a leader. It also works for invalid drafts.
 pub fn has_leader(draft: &PlanDraft) -> bool {
-    match draft.protocol.as_str() {
-        CUSTOM_PROTOCOL => fwit_plan::json::parse_object::<ProtocolFile>(draft.custom.as_bytes())
-            .is_ok_and(|file| file.has_leader()),
-        name => !LEADERLESS_PROTOCOLS.contains(&name),
-    }
+    draft.file().has_leader()
 }
 
 #[cfg(test)]
 mod tests {
-    use fwit_plan::plan::fields::{field_label, format_field_value};
-    use fwit_plan::plan::{Plan, PlanDraft, default_nodes, preset_plan};
-
     use super::*;
 
     fn quick_preset_draft() -> PlanDraft {
@@ -268,134 +231,111 @@ mod tests {
     }
 
     #[test]
-    fn switching_to_simulation_and_back_preserves_the_nodes() {
-        let mut changed = apply_preset(&quick_preset_draft(), "busy leader").unwrap();
-        assert_eq!(simulated_cluster_preset_name(&changed), Some("busy leader"));
-        let plan = changed.to_plan().unwrap();
-        assert_eq!(plan.cluster.nodes.len(), 3);
-        assert_eq!(PlanDraft::from_plan(&plan).to_plan(), Ok(plan.clone()));
-        use_own_cluster(&mut changed);
-        assert_eq!(changed.to_plan().unwrap().cluster.nodes, default_nodes());
-        // A simulated plan from a link has no addresses of a real cluster.
-        let mut linked = PlanDraft::from_plan(&plan);
-        use_own_cluster(&mut linked);
-        assert_eq!(linked.to_plan().unwrap().cluster.nodes, default_nodes());
-        linked.sim = "{".into();
-        assert!(linked.to_plan().is_ok() && simulated_cluster_preset_name(&linked).is_none());
-        linked.protocol = "sim".into();
-        let problems = linked.to_plan().unwrap_err();
+    fn a_simulation_has_its_own_nodes_and_its_parameters_are_checked() {
+        let mut draft = apply_preset(&quick_preset_draft(), "busy leader").unwrap();
+        assert_eq!(simulated_cluster_preset_name(&draft), Some("busy leader"));
+        assert_eq!(draft.to_plan().unwrap().cluster.nodes.len(), 3);
+        draft.set_field_text("cluster.sim", "{");
+        let problems = draft.to_plan().unwrap_err();
         assert_eq!(problem_messages_for_field(&problems, "cluster.sim").len(), 1, "{problems:?}");
-        linked.sim = r#"{"nodes":[{"read":{"mean_ms":-1}}]}"#.into();
+        draft.set_field_text("cluster.sim", r#"{"nodes":[{"read":{"mean_ms":-1}}]}"#);
         assert_eq!(
-            problem_messages_for_field(&linked.to_plan().unwrap_err(), "cluster.sim"),
-            ["Simulated cluster, nodes.0.read.mean_ms -1 is out of range: from 0 to 600000"]
+            problem_messages_for_field(&draft.to_plan().unwrap_err(), "cluster.sim"),
+            ["Simulated cluster, nodes.0.read.mean_ms: -1 is out of range: from 0 to 600000"]
         );
+        use_local_cluster(&mut draft);
+        assert_eq!(draft.to_plan().unwrap().cluster.nodes, default_nodes());
     }
 
     #[test]
     fn new_nodes_get_unused_names() {
-        let mut draft = quick_preset_draft();
-        assert_eq!(next_unused_node_name(&draft), "n4");
-        draft.nodes.remove(0);
-        assert_eq!(next_unused_node_name(&draft), "n1");
+        let mut nodes = ["", "n1", ""].map(|name| NodeEntry::new(name, "a"));
+        name_unnamed_nodes(&mut nodes);
+        assert_eq!(nodes.map(|node| node.name), ["n2", "n1", "n3"]);
     }
 
     #[test]
     fn edits_update_automatic_name_but_not_custom_name() {
         let mut draft = quick_preset_draft();
-        edit_draft_updating_name(&mut draft, |d| {
-            d.routing = fwit_plan::plan::Routing::HOME;
-        });
-        assert_eq!(draft.name, "50 clients, not sticky, 3 nodes");
+        draft.set_routing(&Routing::HOME);
+        assert_eq!(draft.field_text("name"), "50 clients, not sticky, 3 nodes");
         draft = apply_preset(&draft, "busy leader").unwrap();
-        assert_eq!(draft.name, "busy leader, 50 clients, not sticky");
-        assert_eq!(
-            draft
-                .to_plan()
-                .map(|p| Plan { name: String::new(), ..p }.with_generated_name_if_unnamed().name),
-            Ok(draft.name.clone()),
-            "as a run of it would be named"
-        );
-        use_own_cluster(&mut draft);
-        edit_draft_updating_name(&mut draft, |d| d.set_field_text("name", "mine"));
-        edit_draft_updating_name(&mut draft, |d| d.set_field_text("load.entities", "60"));
-        assert_eq!(draft.name, "mine");
-        edit_draft_updating_name(&mut draft, |d| d.set_field_text("name", ""));
-        edit_draft_updating_name(&mut draft, |d| d.set_field_text("load.model", "open"));
-        assert_eq!(draft.name, "100/s, not sticky, 3 nodes");
-        edit_draft_updating_name(&mut draft, |d| d.stages = "0→300 in 5s, 300 for 15s".into());
-        assert_eq!(draft.name, "up to 300/s, not sticky, 3 nodes");
+        assert_eq!(draft.field_text("name"), "busy leader, 50 clients, not sticky");
+        use_local_cluster(&mut draft);
+        for (path, text, name) in [
+            ("name", "mine", "mine"),
+            ("load.clients", "60", "mine"),
+            ("name", "", ""),
+            ("load.model", "open", "100/s, not sticky, 3 nodes"),
+            ("load.stages", "0→300 in 5s, 300 for 15s", "up to 300/s, not sticky, 3 nodes"),
+        ] {
+            draft.set_field_text(path, text);
+            assert_eq!(draft.field_text("name"), name);
+        }
     }
 
     #[test]
     fn presets_keep_the_users_nodes() {
-        let mut draft = draft_with_nodes(
-            quick_preset_draft(),
-            &[(String::new(), "http://a:1".into()), ("x".into(), "http://b:1".into())],
-        );
-        assert_eq!(draft.nodes.iter().map(|n| n.name.as_str()).collect::<Vec<_>>(), ["n1", "x"]);
-        draft.routing = fwit_plan::plan::Routing::HOME;
+        let mut draft = quick_preset_draft();
+        draft.edit_nodes(|nodes| *nodes = vec![NodeEntry::new("x", "http://b:1")]);
+        draft.set_routing(&Routing::HOME);
         assert!(matches_preset(&draft, "quick") && !matches_preset(&draft, "fwit-t"));
         let long = apply_preset(&draft, "fwit-t").unwrap();
-        assert_eq!(long.nodes, draft.nodes);
-        assert!(long.routing.stays_home() && matches_preset(&long, "fwit-t"));
+        assert_eq!(long.nodes(), draft.nodes());
+        assert!(long.file().routing().stays_home() && matches_preset(&long, "fwit-t"));
         assert!(apply_preset(&draft, "none").is_none());
     }
 
     #[test]
-    fn formats_booleans_as_yes_and_no() {
-        assert_eq!(format_field_value("disable_leader_stickiness", "true"), "no");
-        assert_eq!(format_field_value("disable_leader_stickiness", "false"), "yes");
-        assert_eq!(format_field_value("verify", "true") + &format_field_value("seed", "7"), "yes7");
+    fn another_protocol_keeps_the_weights_of_the_same_operations() {
+        let mut draft = quick_preset_draft();
+        draft.set_field_text("mix.get", "7");
+        select_protocol(&mut draft, "consul");
+        let plan = draft.to_plan().unwrap();
+        assert!(plan.mix.contains(&("get".into(), 7)) && plan.mix.contains(&("set".into(), 1)));
+        assert_eq!(plan.subscribers, 0, "it has no events");
     }
 
     #[test]
     fn sorts_problems_in_form_order() {
-        let fields = [
-            "seed",
-            "load.timeout_ms",
-            "mix.get",
-            "load.entities",
-            "cluster.nodes.1.url",
-            "format",
-        ];
+        let fields =
+            ["seed", "load.timeout", "mix.get", "load.clients", "cluster.nodes.1.url", "format"];
         let mut problems = fields.map(|f| ValidationProblem::new(f, "is wrong")).to_vec();
         sort_problems_in_form_order(&mut problems);
         let sorted: Vec<String> = problems.into_iter().map(|p| p.field).collect();
         assert_eq!(
             sorted,
-            [
-                "format",
-                "cluster.nodes.1.url",
-                "load.entities",
-                "load.timeout_ms",
-                "mix.get",
-                "seed"
-            ]
+            ["format", "cluster.nodes.1.url", "load.clients", "load.timeout", "mix.get", "seed"]
         );
     }
 
     #[test]
     fn field_shows_only_its_own_problems() {
         let problems = [
-            ValidationProblem::new("cluster.nodes.0.lanes.1", "is empty"),
+            ValidationProblem::new("cluster.nodes.0.extra_addresses.1", "is empty"),
             ValidationProblem::new("cluster.nodes.0.name", "is empty"),
         ];
         assert_eq!(problem_messages_for_field(&problems, "cluster.nodes.0.name"), ["Is empty"]);
         assert_eq!(
-            problem_messages_for_field(&problems, "cluster.nodes.0.lanes"),
-            ["Node 1, extra address 2 is empty"]
+            problem_messages_for_field(&problems, "cluster.nodes.0.extra_addresses"),
+            ["Node 1, extra address 2: is empty"]
         );
         assert!(problem_messages_for_field(&problems, "name").is_empty());
     }
 
     #[test]
     fn maps_fields_to_controls_and_labels() {
-        assert_eq!(control_path_for_field("cluster.nodes.0.lanes.3"), "cluster.nodes.0.lanes");
-        assert_eq!(control_id("cluster.nodes.0.lanes.3"), "f-cluster-nodes-0-lanes");
+        assert_eq!(
+            control_path_for_field("cluster.nodes.0.extra_addresses.3"),
+            "cluster.nodes.0.extra_addresses"
+        );
+        assert_eq!(
+            control_id("cluster.nodes.0.extra_addresses.3"),
+            "f-cluster-nodes-0-extra_addresses"
+        );
         assert_eq!(control_id("mix.fly \"<"), "f-mix-fly---");
         assert_eq!(control_id(""), "f");
         assert_eq!(field_label("cluster.nodes.1.url"), "Node 2, address");
-        assert_eq!(field_label("cluster.nodes.0.lanes.3"), "Node 1, extra address 4");
+        assert_eq!(field_label("cluster.nodes.0.extra_addresses.3"), "Node 1, extra address 4");
     }
 }

@@ -6,7 +6,7 @@ use fwit_analysis::run::view::{
     RunView, StatsRow, percentile_visibility,
 };
 use fwit_plan::plan::split::PartKind;
-use fwit_plan::plan::{LoadModel, Plan, validate_plan};
+use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::statistic::Statistic;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::text_format::format_count_with_noun;
@@ -233,9 +233,7 @@ pub fn with_default_browser_load(mut plan: Plan) -> Plan {
 
 /// `None` if one is unknown.
 pub fn plans_of(runs: &[&RunView]) -> Option<Vec<Plan>> {
-    let plan =
-        |run: &&RunView| validate_plan(&run.file.plan).ok().filter(|_| run.file.source.is_none());
-    runs.iter().map(plan).collect()
+    runs.iter().map(|run| run.file.to_plan()).collect()
 }
 
 /// The runs' plans, all slowed down alike so that they stay comparable. Closed loads keep their
@@ -297,7 +295,7 @@ pub fn adjustable_plan(run: &RunView) -> Option<Plan> {
     let is_limited = !health_without_caveats(&run.file.health).limits().is_empty()
         && run.total.error_share() <= MAX_ERROR_SHARE;
     let is_from_one_browser = run.is_browser_run() && run.file.browsers.is_empty();
-    validate_plan(&run.file.plan).ok().filter(|_| is_limited && is_from_one_browser)
+    (is_limited && is_from_one_browser).then(|| run.file.to_plan())?
 }
 
 /// The browser has `limited` so many of `all` runs.

@@ -4,11 +4,10 @@ use fwit_analysis::experiment::{ExperimentReadError, read_and_analyze_experiment
 use fwit_analysis::run::merge::PartJoiner;
 use fwit_analysis::run::read_run_with_view;
 use fwit_analysis::run::recovery::recover_run;
-use fwit_page_forms::draft_yaml::draft_to_yaml;
 use fwit_page_forms::target::{AppliedText, Target};
 use fwit_plan::data::{RunInputs, SuppliedFile, SuppliedInputs};
 use fwit_plan::json::to_compact_string;
-use fwit_plan::plan::PlanDraft;
+use fwit_plan::plan::PlanDocument;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, parse_protocol};
 use fwit_request_import::RequestOrder;
 use fwit_run_file::{RunFileError, read_run_file};
@@ -75,8 +74,8 @@ pub(super) fn handle_query(
         QueryRequest::ApplyText(request) => {
             port.send_reply::<ApplyText>(id, apply_text_to_target(&request));
         }
-        QueryRequest::WriteYaml(WriteYaml { draft_json }) => {
-            port.send_reply::<WriteYaml>(id, write_yaml(&draft_json));
+        QueryRequest::WriteYaml(WriteYaml { document_json }) => {
+            port.send_reply::<WriteYaml>(id, write_yaml(&document_json));
         }
         QueryRequest::ExportK6Script(ExportK6Script { plan_json }) => {
             port.send_reply::<ExportK6Script>(id, export_k6_script(&plan_json));
@@ -146,17 +145,14 @@ fn apply_text_to_target(
         }
         TextPurpose::ReplaceInOrder => target.apply_text(text, only, RequestOrder::Kept),
         TextPurpose::AddRequests => target.add_text(text, only),
-        TextPurpose::EditYaml => target.apply_yaml(text),
+        TextPurpose::EditYaml => Ok(target.apply_yaml(text)),
     }?;
     Ok(fwit_plan::json::to_compact_string(&(target, applied)))
 }
 
-fn write_yaml(draft_json: &str) -> Result<String, String> {
-    let mut draft: PlanDraft =
-        fwit_plan::json::parse_json(draft_json.as_bytes()).map_err(|error| error.to_string())?;
-    // A plan is valid YAML even if a browser can't send it.
-    draft.native = Some(Default::default());
-    Ok(draft_to_yaml(&draft))
+fn write_yaml(document_json: &str) -> Result<String, String> {
+    let document = fwit_plan::json::parse_json::<PlanDocument>(document_json.as_bytes());
+    Ok(document.map_err(|error| error.to_string())?.to_yaml())
 }
 
 /// Returns the script, and what it leaves out of the plan.

@@ -1,6 +1,6 @@
 //! The fields of an open row.
 
-use fwit_page_forms::request_list::RowEdit;
+use fwit_page_forms::request_list::{RequestList, RowEdit};
 use fwit_page_forms::request_text::RequestField;
 use fwit_page_forms::row_id::{RequestRole, RowId};
 use fwit_plan::protocol::HttpMethod;
@@ -113,15 +113,18 @@ impl RowField {
 
 fn render_menu(
     label: &'static str,
-    options: Vec<&'static str>,
+    options: Vec<impl Into<String>>,
     chosen: Signal<String>,
     choose: Callback<String>,
 ) -> AnyView {
-    let option = move |name: &'static str| view! { <option prop:selected=move || chosen.get() == name>{name}</option> };
+    let option = move |name: String| {
+        let text = name.clone();
+        view! { <option prop:selected=move || chosen.get() == name>{text}</option> }
+    };
     view! {
         <label class="field">
             {label}
-            <select on:change:target=move |event| choose.run(event.target().value())>{options.into_iter().map(option).collect_view()}</select>
+            <select on:change:target=move |event| choose.run(event.target().value())>{options.into_iter().map(Into::into).map(option).collect_view()}</select>
         </label>
     }.into_any()
 }
@@ -165,7 +168,7 @@ fn render_main_fields(handle: RowHandle) -> Vec<AnyView> {
     let mut fields = vec![
         render_menu(
             "Method",
-            HttpMethod::ALL.map(HttpMethod::name).into(),
+            HttpMethod::ALL.map(HttpMethod::name).to_vec(),
             part(RequestField::Method),
             Callback::new(move |name| handle.edit(RowEdit::Request(RequestField::Method, name))),
         ),
@@ -210,7 +213,7 @@ fn render_rare_fields(handle: RowHandle) -> Vec<AnyView> {
         HEADERS.render(handle, handle.text(|row| RequestField::Headers.read(&row.request))),
         render_menu(
             "When",
-            RequestRole::ALL.map(RequestRole::label).into(),
+            RequestRole::ALL.map(RequestRole::label).to_vec(),
             own_role.label().into(),
             Callback::new(choose_role),
         ),
@@ -218,6 +221,7 @@ fn render_rare_fields(handle: RowHandle) -> Vec<AnyView> {
     if own_role != RequestRole::Operation {
         return fields;
     }
+    fields.extend(render_flow_menu(handle));
     let kind = handle.text(|row| if row.is_read { "Reads" } else { "Writes" }.into());
     fields.push(render_menu(
         "Effect",
@@ -230,4 +234,16 @@ fn render_rare_fields(handle: RowHandle) -> Vec<AnyView> {
         fields.push(ID.render(handle, handle.text(|row| row.key_place.clone())));
     }
     fields
+}
+
+/// `None` unless the row is a step, and there is another flow to move it to.
+fn render_flow_menu(handle: RowHandle) -> Option<AnyView> {
+    let RowId::Step { flow, .. } = handle.id else { return None };
+    let names = RequestList::from_draft(&handle.form().draft.read())?.flow_names();
+    let (own, options) = (names.get(flow).filter(|_| names.len() > 1)?.clone(), names.clone());
+    let choose = move |name: String| {
+        let index = names.iter().position(|other| *other == name);
+        handle.edit(RowEdit::MoveToFlow(index.unwrap_or(flow)));
+    };
+    Some(render_menu("Flow", options, own.into(), Callback::new(choose)))
 }

@@ -1,6 +1,7 @@
 //! The trial's response in an open row, whose fields the user can capture. It is only in memory.
 
 use fwit_engine::diagnostics::response_fields::ResponseField;
+use fwit_page_forms::literal_replacement::LiteralReplacement;
 use fwit_page_forms::request_list::RowEdit;
 use fwit_page_forms::request_text::{format_capture, parse_capture};
 use fwit_page_forms::row_id::RequestRole;
@@ -85,6 +86,18 @@ fn render_capture(handle: RowHandle, name: String, place: &CaptureSpec, text: St
         field.set_value(&from);
         handle.edit(RowEdit::RenameCapture { from, to });
     };
+    let (form, tried) = (handle.form(), text.clone());
+    let offer = Memo::new(move |_| {
+        LiteralReplacement::find(&form.draft.read(), handle.id, &name.read_value(), &tried)
+    });
+    let replace = move |_| {
+        let Some(offer) = offer.get_untracked() else { return };
+        let result = form.edit_requests("the replacement", |draft| offer.apply(draft));
+        let notices = handle.list.actions.read_value().notices;
+        if notices.ok_or_show_error(result).is_some() && offer.replaces_key {
+            form.credentials.set(Default::default());
+        }
+    };
     view! {
         <div class="response-field is-captured">
             <code>{place.clone()}</code> <code>{text}</code>
@@ -93,5 +106,6 @@ fn render_capture(handle: RowHandle, name: String, place: &CaptureSpec, text: St
                 <Icon name=IconName::Close />
             </button>
         </div>
+        {move || offer.get().map(|offer| view! { <button type="button" class="button replace-literal" on:click=replace>{offer.label}</button> })}
     }.into_any()
 }

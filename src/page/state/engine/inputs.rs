@@ -54,7 +54,7 @@ impl UserInputs {
     /// What the user has to supply before a start, as a sentence.
     pub fn describe_missing_file(&self, draft: &PlanDraft) -> Option<String> {
         let has_user = self.user.to_data_file(std::slice::from_ref(draft), "").is_some();
-        let describe = |name: &str| match draft.data.get(name) {
+        let describe = |name: &str| match draft.file().data.get(name) {
             Some(entry) if self.has_file(name, entry) => None,
             _ if accepts_single_user(draft, name) => (!has_user)
                 .then(|| "Enter a user and a password, or choose a file of users.".into()),

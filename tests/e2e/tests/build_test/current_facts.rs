@@ -17,8 +17,8 @@ fn open_form(page: &PageServer, cluster: &TestCluster) -> Browser {
     browser.resize_viewport(1280, 900).unwrap();
     browser.open(&page.url(&format!("#/?nodes={}", cluster.nodes_link_param()))).unwrap();
     wait(&browser, "document.querySelectorAll('.node-states [data-tone=good]').length === 3");
-    fill_field(&browser, "f-load-entities", "3");
-    fill_field(&browser, "f-load-warmup_s", "0");
+    fill_field(&browser, "f-load-clients", "3");
+    fill_field(&browser, "f-load-warmup", "0");
     browser
 }
 
@@ -39,7 +39,7 @@ fn a_stopped_sweep_shows_both_runs_and_a_double_click_injects_one_fault() {
     let cluster = TestCluster::start(3, &["--faults", "--page-origin", &page.origin()]).unwrap();
     let browser = open_form(&page, &cluster);
     choose(&browser, "Yes");
-    fill_field(&browser, "f-load-duration_s", "600");
+    fill_field(&browser, "f-load-duration", "600");
     click_button(&browser, "Start");
     wait_for_successes(&browser, 5);
 
@@ -56,7 +56,7 @@ fn a_stopped_sweep_shows_both_runs_and_a_double_click_injects_one_fault() {
     assert_eq!(browser.eval(injected, &[]).unwrap(), json!([1]));
 
     browser.eval("location.hash = '#/';", &[]).unwrap();
-    type_into(&browser, "f-load-duration_s", "6");
+    type_into(&browser, "f-load-duration", "6");
     choose(&browser, "Compare both");
     click_button(&browser, "Start");
     wait(

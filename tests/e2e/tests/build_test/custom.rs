@@ -92,8 +92,8 @@ fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
         browser.eval("return document.getElementById('trial').innerText;", &[]).unwrap();
     let trial_text = trial_text.as_str().unwrap();
     assert!(trial_text.contains("All 3 requests received"), "{trial_text}");
-    fill_field(&browser, "f-load-duration_s", "4");
-    fill_field(&browser, "f-load-entities", "6");
+    fill_field(&browser, "f-load-duration", "4");
+    fill_field(&browser, "f-load-clients", "6");
     store.lock().unwrap().counts.clear();
     let text = run_from_form(&browser);
     let (file, view) = fwit_analysis::run::read_run_with_view(text.as_bytes()).unwrap();
@@ -146,9 +146,7 @@ fn the_id_is_picked_in_a_response_and_the_run_logs_in_and_cleans_up() {
     let shown = browser.eval("return document.body.textContent;", &[]).unwrap().to_string();
     assert!(!shown.contains(TOKEN_PREFIX));
 
-    for (id, text) in
-        [("f-load-duration_s", "5"), ("f-load-warmup_s", "0"), ("f-load-entities", "4")]
-    {
+    for (id, text) in [("f-load-duration", "5"), ("f-load-warmup", "0"), ("f-load-clients", "4")] {
         fill_field(&browser, id, text);
     }
     browser.eval("document.getElementById('f-verify').click();", &[]).unwrap();
@@ -253,7 +251,7 @@ fn start_asks_before_it_writes_to_another_system_and_a_pasted_url_is_a_get() {
     browser
         .wait_for("document.body.innerText.includes('kept in memory, never saved')", RUN_TIMEOUT)
         .unwrap();
-    fill_field(&browser, "f-load-duration_s", "1");
+    fill_field(&browser, "f-load-duration", "1");
     assert!(!run_from_form(&browser).contains("hunter2"));
     let server = api.state();
     assert_eq!(
@@ -290,9 +288,7 @@ fn commands_in_this_order_run_as_a_flow() {
     wait_for_text("Off: it may delete");
     click_button(&browser, "Send one of each");
     wait_for_text("All 4 ");
-    for (id, text) in
-        [("f-load-duration_s", "4"), ("f-load-warmup_s", "0"), ("f-load-entities", "3")]
-    {
+    for (id, text) in [("f-load-duration", "4"), ("f-load-warmup", "0"), ("f-load-clients", "3")] {
         fill_field(&browser, id, text);
     }
     fill_field(&browser, "f-cleanup", "true");

@@ -141,11 +141,11 @@ fn an_edited_test_runs_again_after_a_reload_and_names_the_slowed_endpoint() {
     build_test(&browser, &url);
     for (id, text) in [
         ("f-name", "Shop"),
-        ("f-load-entities", "5"),
-        ("f-load-duration_s", "12"),
-        ("f-load-warmup_s", "0"),
-        ("f-load-think_ms", "20"),
-        ("f-load-think_jitter_ms", "0"),
+        ("f-load-clients", "5"),
+        ("f-load-duration", "12"),
+        ("f-load-warmup", "0"),
+        ("f-load-think", "20"),
+        ("f-load-think_jitter", "0"),
     ] {
         fill_field(&browser, id, text);
     }

@@ -4,9 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
 use fwit_e2e::{Browser, PageServer};
+use fwit_plan::plan::serialization::{parse_plan, to_plan_file};
+use fwit_plan::plan::source::to_plain_json;
 use fwit_stats::random::RandomStream;
 use serde_json::json;
 
+use super::start::shown_runs;
 use crate::read_results::dashboard::{text_of, wait};
 use crate::support::clicks::{
     BOX, click_button, fill_field, leave_field, reload, type_into, value_of, wait_for_text,
@@ -15,7 +18,7 @@ use crate::support::plain_server;
 
 const TOKEN: &str = "t0ken-of-the-login-12345";
 
-/// The method, the path and the authorization of each request, without preflights.
+/// The method, the path, and the authorization followed by the body of each request, without preflights.
 type RequestLog = Arc<Mutex<Vec<[String; 3]>>>;
 
 fn serve_api() -> (String, RequestLog) {
@@ -27,7 +30,7 @@ fn serve_api() -> (String, RequestLog) {
             requests.lock().unwrap().push([
                 request.method.clone(),
                 request.path.clone(),
-                authorization,
+                authorization + &request.body,
             ]);
         }
         ("200 OK", json!({ "token": TOKEN }).to_string())
@@ -165,7 +168,7 @@ fn undo_brings_back_the_whole_test() {
         &format!("url: {url}\nload: {{clients: 7}}\nsteps: [{{get: /of-plan}}]"),
     );
     wait_for_rows(&browser, &["/of-plan".into()]);
-    assert_eq!(value_of(&browser, "f-load-entities"), "7");
+    assert_eq!(value_of(&browser, "f-load-clients"), "7");
     undo();
 
     let run_other_test = "const plan = fwit.preset('three regions');
@@ -193,12 +196,12 @@ fn stages_are_on_the_first_screen_and_a_new_test_has_nothing_of_the_earlier_one(
         (text_of(&browser, "#start-sentence"), browser.eval(fields, &[]).unwrap())
     };
     let first = all_settings();
-    type_into(&browser, "f-load-timeout_ms", "700");
+    type_into(&browser, "f-load-timeout", "700");
     type_into(&browser, "f-load-stages", "2 for 1s, 25 for 4s");
     assert!(text_of(&browser, ".load-fields").contains("2 for 1s, 25 for 4s"));
-    wait(&browser, "!document.querySelector('#f-load-entities, #f-load-duration_s')");
+    wait(&browser, "!document.querySelector('#f-load-clients, #f-load-duration')");
     click_button(&browser, "Remove the stages");
-    wait(&browser, "document.activeElement.id === 'f-load-duration_s'");
+    wait(&browser, "document.activeElement.id === 'f-load-duration'");
     click_button(&browser, "Undo");
     wait(&browser, "document.querySelector('.stages-in-use')");
 
@@ -207,30 +210,167 @@ fn stages_are_on_the_first_screen_and_a_new_test_has_nothing_of_the_earlier_one(
     assert_eq!(all_settings(), first);
 }
 
+fn type_yaml(browser: &Browser, yaml: &str) {
+    type_into(browser, "f-yaml", yaml);
+    wait(browser, "!document.querySelector('form [aria-busy=true], #text-problems p')");
+}
+
+/// Leaves the editor open.
+fn write_plan(browser: &Browser, url: &str, lines: &str) {
+    paste_list(browser, url, &["/a"]);
+    click_button(browser, "Edit as YAML");
+    type_yaml(browser, &format!("url: {url}\n{lines}"));
+}
+
+fn read_yaml(browser: &Browser) -> String {
+    click_button(browser, "Edit as YAML");
+    let yaml = value_of(browser, "f-yaml");
+    click_button(browser, "Edit as steps");
+    yaml
+}
+
 #[test]
-fn a_mask_is_never_sent_and_a_trial_asks_for_its_secret() {
+fn a_reload_leaves_out_only_the_secrets_and_a_trial_asks_whose_they_are() {
     let (url, log) = serve_api();
     let page = PageServer::serve().unwrap();
     let browser = open_form(&page);
-    paste_list(&browser, &url, &["/a"]);
-    click_button(&browser, "Edit as YAML");
-    let yaml = |step: &str| format!("url: {url}\nsteps: [{{{step}}}]");
-    type_into(&browser, "f-yaml", &yaml("post: /in, form: {password: 'p@ss/word'}"));
-    wait(&browser, "!document.querySelector('form [aria-busy=true], #text-problems p')");
-    reload(&browser);
-    type_into(&browser, "f-yaml", &value_of(&browser, "f-yaml").replace("/in", "/on"));
-    wait_for_text(&browser, "line 2: replace •••••• by the secret");
+    let steps = "steps:\n- {post: /in, form: {token_type: refresh, password: 'p@ss/word'}, capture: {csrf_token: /token}}";
+    write_plan(&browser, &url, steps);
+    for unfinished in ["", "\n- {get: [oops"] {
+        type_into(&browser, "f-yaml", &format!("url: {url}\n{steps}{unfinished}"));
+        wait(&browser, "!document.querySelector('form [aria-busy=true]')");
+        reload(&browser);
+        let yaml = value_of(&browser, "f-yaml");
+        assert!(
+            yaml.contains("token_type: refresh") && yaml.contains("csrf_token: /token"),
+            "{yaml}"
+        );
+        let stored = "return JSON.stringify([sessionStorage, localStorage]).includes('ss/word');";
+        assert_eq!(browser.eval(stored, &[]).unwrap(), false);
+    }
 
-    let mask = fwit_plan::secret::redact_header("Authorization", "Bearer abc");
-    type_into(&browser, "f-yaml", &yaml(&format!("get: /b, headers: {{Authorization: '{mask}'}}")));
+    type_yaml(&browser, &format!("url: {url}\n{steps}"));
+    reload(&browser);
+    type_yaml(&browser, &value_of(&browser, "f-yaml").replace("/in", "/on"));
     click_button(&browser, "Edit as steps");
-    wait_for_rows(&browser, &["/b".into()]);
+    wait_for_rows(&browser, &["/on".into()]);
     click_button(&browser, "Send one of each");
-    type_into(&browser, "f-secret-0", "Bearer typed");
+    assert_eq!(text_of(&browser, "#secrets label"), "password of POST /on");
+    type_into(&browser, "f-secret-0", "typed");
     click(&browser, "#secrets .button-main");
     wait(&browser, "document.querySelector('.request-result [data-tone=good]')");
-    let expected = ["GET", "/b", "Bearer typed"].map(String::from);
-    assert!(log.lock().unwrap().contains(&expected), "{log:?}");
+    let posts =
+        Vec::from_iter(log.lock().unwrap().clone().into_iter().filter(|it| it[0] == "POST"));
+    assert_eq!(posts, [["POST", "/on", "token_type=refresh&password=typed"]]);
+}
+
+#[test]
+fn a_captured_token_takes_the_place_of_the_pasted_one() {
+    let (url, log) = serve_api();
+    let page = PageServer::serve().unwrap();
+    let browser = open_form(&page);
+    let call = |path| format!("\ncurl {url}{path} -H 'Authorization: Bearer recorded-1234567'");
+    let login = format!("curl {url}/session --json '{{\"device\":\"tv\"}}'\nsleep 0.1");
+    type_into(&browser, BOX, &[login, call("/a"), call("/b"), call("/c")].concat());
+    leave_field(&browser);
+    click(&browser, "#order-choice .choice");
+    wait(&browser, "document.querySelector('.grip')");
+    assert!(!read_yaml(&browser).contains("cookies"));
+    send_one_of_each(&browser, 4);
+
+    click(&browser, ".request-title");
+    wait(&browser, "document.querySelector('.response-field')");
+    click(&browser, "button.response-field");
+    let offer = text_of(&browser, ".replace-literal");
+    assert_eq!(offer, "Replace the pasted token by ${token} in 3 later steps");
+    click(&browser, ".replace-literal");
+    wait(&browser, "!document.querySelector('.replace-literal')");
+    log.lock().unwrap().clear();
+    send_one_of_each(&browser, 4);
+    let gets = || {
+        Vec::from_iter(
+            log.lock().unwrap().clone().into_iter().filter(|it| it[0] == "GET" && it[1] != "/"),
+        )
+    };
+    let bearer = format!("Bearer {TOKEN}");
+    assert_eq!(gets(), ["/a", "/b", "/c"].map(|path| ["GET", path, &bearer]));
+}
+
+#[test]
+fn the_switch_keeps_the_weights_of_flows_and_a_step_moves_to_another_flow() {
+    let page = PageServer::serve().unwrap();
+    let browser = open_form(&page);
+    let flows =
+        "flows: {look: {weight: 9, steps: [{get: /a}, {get: /b}]}, buy: {steps: [{get: /c}]}}";
+    write_plan(&browser, "http://127.0.0.1:9", flows);
+    click_button(&browser, "Edit as steps");
+    click(&browser, "#step-0-1 .request-title");
+    let choose_flow = "[...document.querySelectorAll('.request-editor select')].filter((menu) => menu.value === 'look')
+        .map((menu) => (menu.value = 'buy', menu.dispatchEvent(new Event('change', { bubbles: true })))).length";
+    wait(&browser, choose_flow);
+    wait_for_rows(&browser, &["/a", "/c", "/b"].map(String::from));
+    assert!(read_yaml(&browser).contains("weight: 9"));
+
+    for is_in_order in [false, true] {
+        click(&browser, "#f-in-order");
+        wait(&browser, &format!("!!document.querySelector('.grip') === {is_in_order}"));
+    }
+    assert_eq!(["f-mix-look", "f-mix-buy"].map(|id| value_of(&browser, id)), ["9", "1"]);
+}
+
+#[test]
+fn pasted_text_gives_the_plan_of_the_cli_and_other_settings_are_named() {
+    let page = PageServer::serve().unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let url = "http://127.0.0.1:9/items?page=2";
+    let command = format!("curl {url} -H 'X-Client: tv' --json '{{\"size\":1}}'");
+    std::fs::write(folder.path().join("commands"), &command).unwrap();
+    for (text, args) in [(url, &["plan", url][..]), (&command, &["protocol", "commands", "--plan"])]
+    {
+        let browser = open_form(&page);
+        type_into(&browser, BOX, text);
+        leave_field(&browser);
+        wait(
+            &browser,
+            "document.querySelector('.request-title') && document.querySelector('.changed-settings').hidden",
+        );
+        let mut fwit = std::process::Command::new(fwit_e2e::fwit_binary_path().unwrap());
+        let printed = fwit.args(args).current_dir(folder.path()).output().unwrap().stdout;
+        let [of_page, of_cli] = [read_yaml(&browser).into_bytes(), printed].map(|text| {
+            let json = String::from_utf8(to_plain_json(&text).unwrap().to_vec()).unwrap();
+            let mut file = to_plan_file(&parse_plan(&json).unwrap());
+            // Only a browser needs them.
+            file.cluster.nodes[0].extra_addresses.clear();
+            json!(file)
+        });
+        assert_eq!(of_page, of_cli, "{text}");
+
+        type_into(&browser, "f-load-think", "80");
+        type_into(&browser, "f-thresholds", "p95 < 1s");
+        let changed = || text_of(&browser, ".changed-settings").replace('\n', " ");
+        assert!(changed().contains("Think time: 80 ms") && changed().contains("p95 < 1s"));
+        click_button(&browser, "Undo");
+        wait(&browser, "document.getElementById('f-thresholds').value === ''");
+        assert_eq!(changed(), "Think time: 80 ms");
+    }
+}
+
+#[test]
+fn a_plan_with_more_clients_than_connections_is_offered_extra_addresses() {
+    let (url, _) = serve_api();
+    let page = PageServer::serve().unwrap();
+    let browser = open_form(&page);
+    type_into(
+        &browser,
+        BOX,
+        &format!("{{url: '{url}', load: {{clients: 50}}, steps: [{{get: /a}}]}}"),
+    );
+    leave_field(&browser);
+    let warning = text_of(&browser, "#connection-shortage");
+    assert!(warning.contains("6 connections") && warning.contains("50 clients"), "{warning}");
+    click_button(&browser, "Add extra addresses");
+    wait(&browser, "!document.getElementById('connection-shortage')");
+    assert!(read_yaml(&browser).contains("l8.localhost"));
 }
 
 #[test]
@@ -280,74 +420,164 @@ fn each_edit_of_a_row_is_one_step_of_undo_and_looking_at_the_yaml_is_none() {
     rows_are(["/b", "/a"]);
 }
 
-/// The model is the list of paths, and the lists before each step that Undo takes back.
+/// What the form must show and send.
+#[derive(Clone, Debug, Default)]
+struct Model {
+    paths: Vec<String>,
+    /// Of the header `Authorization`, which is a part of the plan.
+    secret: Option<String>,
+    has_stages: bool,
+}
+
+/// Runs the form's test, and expects of the server's log and of the run what the model says.
+fn assert_run_follows(browser: &Browser, model: &Model, log: &RequestLog) {
+    let start_sentence = text_of(browser, "#start-sentence");
+    log.lock().unwrap().clear();
+    click_button(browser, "Start");
+    let asks = "document.getElementById('f-secret-0')";
+    let has_ended = "/^#\\/(run|compare)\\//.test(location.hash)";
+    if wait(browser, &format!("{asks} ? 'asks' : {has_ended}")) == "asks" {
+        type_into(browser, "f-secret-0", model.secret.as_ref().unwrap());
+        click(browser, "#secrets .button-main");
+        wait(browser, has_ended);
+    }
+    let received = log.lock().unwrap().clone().into_iter().filter(|[_, path, _]| path != "/");
+    let expected =
+        |path: &String| ["GET".into(), path.clone(), model.secret.clone().unwrap_or_default()];
+    assert_eq!(
+        BTreeSet::from_iter(received),
+        model.paths.iter().map(expected).collect(),
+        "{start_sentence}"
+    );
+    let run = shown_runs(browser).pop().unwrap();
+    assert_eq!(run["plan"]["load"]["stages"].is_array(), model.has_stages, "{start_sentence}");
+}
+
+/// `earlier` has the models before each step that Undo takes back.
 #[test]
-fn random_sequences_lose_no_edit_and_the_rows_are_what_is_sent() {
+fn random_sequences_lose_no_edit_and_the_server_receives_what_the_form_shows() {
+    const LOAD: &str = "load: {clients: 2, duration: 1s, think: 5ms}";
+    const ACTIONS: u32 = 11;
     let (url, log) = serve_api();
     let page = PageServer::serve().unwrap();
-    for seed in 0..2 {
+    for seed in 0..3 {
         let browser = open_form(&page);
         let mut random = RandomStream::new(seed, "form", 0);
-        let mut paths = vec!["/a".to_string(), "/b".into()];
+        let mut model = Model { paths: vec!["/a".into(), "/b".into()], ..Model::default() };
         let mut earlier = Vec::new();
-        paste_list(&browser, &url, &["/a", "/b"]);
-        for step in 0..16 {
-            match random.uniform_below(6) {
+        fill_field(
+            &browser,
+            BOX,
+            &format!("url: {url}\n{LOAD}\nsteps: [{{get: /a}}, {{get: /b}}]"),
+        );
+        wait_for_rows(&browser, &model.paths);
+        // Each action occurs twice, in a random order.
+        let mut actions = Vec::from_iter(0..2 * ACTIONS);
+        while !actions.is_empty() {
+            let step = actions.swap_remove(random.uniform_below(actions.len() as u32) as usize);
+            println!("seed {seed}, action {}, {model:?}", step % ACTIONS);
+            let before = model.clone();
+            match step % ACTIONS {
                 0 => {
-                    earlier.push(paths.clone());
-                    paths.push(format!("/added-{step}"));
+                    earlier.push(before);
+                    model.paths.push(format!("/added-{step}"));
                     fill_field(&browser, "f-add", &format!("curl {url}/added-{step}"));
                 }
                 1 => {
-                    let row = random.uniform_below(paths.len() as u32) as usize;
+                    let row = random.uniform_below(model.paths.len() as u32) as usize;
                     let open = "const title = document.querySelectorAll('.request-title')[args[0]];
                         if (title.ariaExpanded !== 'true') title.click();";
                     browser.eval(open, &[row.into()]).unwrap();
-                    earlier.push(paths.clone());
-                    paths[row] = format!("/typed-{step}");
-                    type_into(&browser, "row-path", &paths[row]);
-                    if random.uniform_below(2) == 0 {
-                        leave_field(&browser);
-                    } else {
-                        reload(&browser);
-                    }
+                    earlier.push(before);
+                    model.paths[row] = format!("/typed-{step}");
+                    type_into(&browser, "row-path", &model.paths[row]);
+                    [leave_field, reload][random.uniform_below(2) as usize](&browser);
                 }
                 2 => {
-                    earlier.push(paths.clone());
+                    earlier.push(before);
                     click(&browser, "#f-in-order");
                 }
                 3 => reload(&browser),
                 4 => {
-                    earlier.push(std::mem::replace(&mut paths, vec![format!("/plan-{step}")]));
-                    fill_field(
+                    earlier.push(before);
+                    model = Model { paths: vec![format!("/plan-{step}")], ..Model::default() };
+                    let plan = format!("url: {url}\n{LOAD}\nsteps: [{{get: /plan-{step}}}]");
+                    fill_field(&browser, "f-add", &plan);
+                }
+                5 => {
+                    earlier.push(before);
+                    let (path, secret) = (format!("/yaml-{step}"), format!("Bearer s3cret-{step}"));
+                    click_button(&browser, "Edit as YAML");
+                    let headers = format!("headers: {{Authorization: {secret}}}");
+                    type_yaml(
                         &browser,
-                        "f-add",
-                        &format!("url: {url}\nsteps: [{{get: /plan-{step}}}]"),
+                        &format!("url: {url}\n{LOAD}\n{headers}\nsteps: [{{get: {path}}}]"),
                     );
+                    click_button(&browser, "Edit as steps");
+                    model = Model { paths: vec![path], secret: Some(secret), has_stages: false };
+                }
+                6 => {
+                    earlier.push(before);
+                    model.has_stages = !model.has_stages;
+                    if model.has_stages {
+                        type_into(&browser, "f-load-stages", "1 for 1s, 2 for 1s");
+                        leave_field(&browser);
+                    } else {
+                        click_button(&browser, "Remove the stages");
+                    }
+                }
+                7 => {
+                    click_button(&browser, "New test");
+                    wait_for_rows(&browser, &[]);
+                    earlier.clear();
+                    model = Model { paths: vec![format!("/new-{step}")], ..Model::default() };
+                    type_into(&browser, BOX, &format!("{url}/new-{step}"));
+                    leave_field(&browser);
+                    wait_for_rows(&browser, &model.paths);
+                    type_into(&browser, "f-load-clients", "2");
+                    type_into(&browser, "f-load-duration", "1");
+                    leave_field(&browser);
+                }
+                8 => {
+                    follow_up_example(&browser);
+                    browser.eval("location.hash = '#/';", &[]).unwrap();
+                }
+                9 => {
+                    assert_run_follows(&browser, &model, &log);
+                    browser.eval("location.hash = '#/';", &[]).unwrap();
                 }
                 _ => {
-                    let Some(before) = earlier.pop() else { continue };
-                    paths = before;
+                    let Some(restored) = earlier.pop() else { continue };
+                    model = restored;
                     click_button(&browser, "Undo");
                 }
             }
-            wait_for_rows(&browser, &paths);
+            wait_for_rows(&browser, &model.paths);
+            wait(
+                &browser,
+                &format!("!!document.querySelector('.stages-in-use') === {}", model.has_stages),
+            );
+            let is_stored =
+                "return JSON.stringify([sessionStorage, localStorage]).includes('s3cret');";
+            assert_eq!(browser.eval(is_stored, &[]).unwrap(), false);
         }
-
-        type_into(&browser, BOX, &format!("{url}/v2"));
-        leave_field(&browser);
-        paths.iter_mut().for_each(|path| path.insert_str(0, "/v2"));
-        wait_for_rows(&browser, &paths);
-        log.lock().unwrap().clear();
-        send_one_of_each(&browser, paths.len());
-        let sent = BTreeSet::from_iter(log.lock().unwrap().iter().map(|[_, path, _]| path.clone()));
-        // The check of the address requests its root.
-        assert_eq!(
-            &sent - &BTreeSet::from(["/v2/".into()]),
-            BTreeSet::from_iter(paths),
-            "seed {seed}"
-        );
+        assert_run_follows(&browser, &model, &log);
     }
+}
+
+fn follow_up_example(browser: &Browser) {
+    let run_both = "const ids = [];
+        for (const isSticky of [false, true]) {
+            const plan = fwit.preset('three regions');
+            plan.load.duration_s = 2;
+            plan.load.entities = 4;
+            plan.disable_leader_stickiness = !isSticky;
+            ids.push((await fwit.start(plan)).id);
+        }
+        location.hash = `#/compare/${ids}`;";
+    browser.eval(run_both, &[]).unwrap();
+    click_button(browser, "Try at other loads");
+    wait(browser, "location.hash.startsWith('#/compare/') && location.hash.split(',').length > 2");
 }
 
 #[test]

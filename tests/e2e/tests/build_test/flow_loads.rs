@@ -45,7 +45,7 @@ fn the_editor_shows_each_flow_and_keeps_what_it_has_no_field_for() {
     fill_field(&browser, BOX, &plan);
     wait("document.body.innerText.includes('Repeated for up to 5s')");
     wait("document.body.innerText.includes('Flow export, with its own load of 2 clients')");
-    fill_field(&browser, "f-load-entities", "3");
+    fill_field(&browser, "f-load-clients", "3");
 
     let (file, _) =
         fwit_analysis::run::read_run_with_view(run_from_form(&browser).as_bytes()).unwrap();

@@ -18,13 +18,13 @@ fn open_form(page: &PageServer, route: &str) -> Browser {
     let browser = Browser::start_headless_shell().unwrap();
     browser.resize_viewport(1280, 800).unwrap();
     browser.open(&page.url(route)).unwrap();
-    wait(&browser, "document.getElementById('f-load-warmup_s')");
+    wait(&browser, "document.getElementById('f-load-warmup')");
     browser
 }
 
 fn shorten_load(browser: &Browser) {
-    fill_field(browser, "f-load-duration_s", "1");
-    fill_field(browser, "f-load-warmup_s", "0");
+    fill_field(browser, "f-load-duration", "1");
+    fill_field(browser, "f-load-warmup", "0");
 }
 
 fn start_api() -> (RestApi, String) {
@@ -56,7 +56,7 @@ fn one_click_in_the_demo_gives_a_comparison_that_is_one_row_and_can_be_repeated(
     wait(&browser, "document.querySelector('.node-states').innerText.includes('leader')");
     // A closed menu shows one of its items.
     let words = "const count = (element) => element.innerText.trim().split(/\\s+/).length;
-        const menu = document.getElementById('f-cluster-dialect');
+        const menu = document.getElementById('f-cluster-protocol');
         return count(document.body) - count(menu) + count(menu.selectedOptions[0]);";
     assert!(browser.eval(words, &[]).unwrap().as_u64().unwrap() <= 150);
     assert_eq!(browser.eval("return !document.querySelector('.examples');", &[]).unwrap(), true);
@@ -173,8 +173,8 @@ fn one_button_repeats_a_comparison_that_the_browser_has_limited() {
         open_form(&page, &format!("#/?nodes={}&demo_rtt=400", cluster.nodes_link_param()));
     shorten_load(&browser);
     // The nodes have no delay, so the browser needs more time for a request than they do.
-    fill_field(&browser, "f-load-think_ms", "0");
-    fill_field(&browser, "f-load-think_jitter_ms", "0");
+    fill_field(&browser, "f-load-think", "0");
+    fill_field(&browser, "f-load-think_jitter", "0");
     click_button(&browser, "Start");
     let is_shown =
         "document.querySelector('.compare .answer') && !document.querySelector('.busy-line')";
@@ -195,7 +195,7 @@ fn one_button_repeats_a_comparison_that_the_browser_has_limited() {
         assert!(light["plan"]["load"]["think_ms"].as_f64().unwrap() > 0.0);
     }
     browser.eval("location.hash = '#/';", &[]).unwrap();
-    wait(&browser, "document.getElementById('f-load-think_ms')?.value === '0'");
+    wait(&browser, "document.getElementById('f-load-think')?.value === '0'");
 }
 
 /// Pastes, edits or switches something. `token_url` is the server that the token was pasted for.
@@ -240,9 +240,9 @@ fn change_form(
             ["none", "true", "false"][random.uniform_below(3) as usize],
         ),
         6 => {
-            fill_field(browser, "f-cluster-dialect", "etcd");
+            fill_field(browser, "f-cluster-protocol", "etcd");
             wait_until_read(browser);
-            fill_field(browser, "f-cluster-dialect", "custom");
+            fill_field(browser, "f-cluster-protocol", "custom");
             wait_until_read(browser);
             fill_field(browser, BOX, &format!("{other}/b"));
         }

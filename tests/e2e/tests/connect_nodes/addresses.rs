@@ -35,7 +35,7 @@ fn click_button(browser: &Browser, label: &str) {
 /// Waits until a node has `count` addresses in the form, and returns them.
 fn wait_for_addresses(browser: &Browser, node: usize, count: usize) -> Vec<String> {
     let lines = format!(
-        "(document.getElementById('f-cluster-nodes-{node}-lanes')?.value ?? '').split('\\n').filter(Boolean)"
+        "(document.getElementById('f-cluster-nodes-{node}-extra_addresses')?.value ?? '').split('\\n').filter(Boolean)"
     );
     let found = format!("{lines}.length === {count} && {lines}");
     serde_json::from_value(browser.wait_for(&found, RUN_TIMEOUT).unwrap()).unwrap()
@@ -66,10 +66,10 @@ fn start_slow_server() -> MockServer {
 
 fn fill_short_load_fields(browser: &Browser) {
     for (id, text) in [
-        ("f-load-warmup_s", "1"),
-        ("f-load-duration_s", "3"),
-        ("f-load-think_ms", "0"),
-        ("f-load-think_jitter_ms", "0"),
+        ("f-load-warmup", "1"),
+        ("f-load-duration", "3"),
+        ("f-load-think", "0"),
+        ("f-load-think_jitter", "0"),
         ("f-subscribers", "0"),
     ] {
         fill_field(browser, id, text);
@@ -165,7 +165,7 @@ fn start_button_finds_addresses_but_scripted_and_loaded_plans_are_unchanged() {
     browser.eval(script, &[json!(node_url)]).unwrap();
     browser.wait_for("/is in the form/.test(document.body.innerText)", RUN_TIMEOUT).unwrap();
     server.clear_records_and_counts();
-    fill_field(&browser, "f-load-duration_s", "1");
+    fill_field(&browser, "f-load-duration", "1");
     fill_field(&browser, "f-subscribers", "0");
     let file = start_and_await_run(&browser);
     assert!(

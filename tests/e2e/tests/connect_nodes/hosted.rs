@@ -41,7 +41,7 @@ fn warns_about_local_network_permission_before_start() {
     // A page from the user's own machine needs no permission, so it shows no such message.
     browser.open(&page.url("#/?nodes=n1=http://127.0.0.1:9")).unwrap();
     browser
-        .wait_for("window.fwit && document.getElementById('f-cluster-dialect')", RUN_TIMEOUT)
+        .wait_for("window.fwit && document.getElementById('f-cluster-protocol')", RUN_TIMEOUT)
         .unwrap();
     let quiet = browser.eval(&format!("return !{shows_warning};"), &[]).unwrap();
     assert_eq!(quiet, true);

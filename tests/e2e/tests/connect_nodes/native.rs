@@ -126,7 +126,7 @@ fn a_reload_reconnects_to_the_load_and_its_controls() {
 fn a_sweep_continues_through_a_reload() {
     let setup = Setup::new();
     setup.open_link_to_plan(2);
-    fill_field(&setup.browser, "f-load-entities", "1, 2");
+    fill_field(&setup.browser, "f-load-clients", "1, 2");
     click_button(&setup.browser, "Start");
     setup.wait_for_text("Run [2-5] of 6");
     setup.reload();

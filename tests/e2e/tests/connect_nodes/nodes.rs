@@ -51,10 +51,10 @@ fn simulated_examples_run_without_contacting_a_node() {
         return [document.querySelector('.node-states').textContent.trim(), messages,
             performance.getEntriesByType('resource').some(({ name }) => /:7101\\//.test(name))];";
     assert_eq!(browser.eval(contacted_script, &[]).unwrap(), json!(["n1 n2 n3", 0, false]));
-    fill_field(&browser, "f-cluster-dialect", "sim");
+    fill_field(&browser, "f-cluster-protocol", "sim");
     wait_for_text(&browser, "#start-sentence", "nothing is sent");
     fill_field(&browser, "f-sim-preset", "loses values");
-    fill_field(&browser, "f-load-duration_s", "60");
+    fill_field(&browser, "f-load-duration", "60");
     choose(&browser, "Yes");
     click_button(&browser, "Start");
     wait_for_text(&browser, ".answer", "Failed: the cluster rolls values back");

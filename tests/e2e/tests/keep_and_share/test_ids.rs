@@ -93,7 +93,7 @@ fn the_form_knows_its_test_and_compares_only_plain_runs_of_it() {
         wait(&browser, "document.getElementById('f-add')");
         type_into(&browser, "f-name", name);
         for (id, text) in
-            [("f-load-duration_s", "1"), ("f-load-warmup_s", "0"), ("f-load-entities", "4")]
+            [("f-load-duration", "1"), ("f-load-warmup", "0"), ("f-load-clients", "4")]
         {
             fill_field(&browser, id, text);
         }
@@ -103,8 +103,8 @@ fn the_form_knows_its_test_and_compares_only_plain_runs_of_it() {
 
     go(&browser, "#/");
     wait_for_text(&browser, "compared with the previous run");
-    type_into(&browser, "f-load-entities", "3");
-    type_into(&browser, "f-load-duration_s", "2");
+    type_into(&browser, "f-load-clients", "3");
+    type_into(&browser, "f-load-duration", "2");
     assert!(start(&browser).starts_with(&first.replace("/run/", "/compare/")));
     let shown = text_of(&browser, ".compare:has(.answer)").to_lowercase();
     assert!(shown.contains("clients") && shown.contains("duration"), "{shown}");

@@ -50,7 +50,7 @@ fn first_run_and_stickiness_experiment_show_verdicts() {
     browser.open(&page.url(&format!("#/?nodes={}", cluster.nodes_link_param()))).unwrap();
     browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
     // With so few clients, the page is never the bottleneck.
-    fill_field(&browser, "f-load-entities", "20");
+    fill_field(&browser, "f-load-clients", "20");
     click_button(&browser, "Start");
     let has_responses = "fwit.live()?.answers > 100 && Number(document.querySelector('.tile-value')?.innerText) > 0";
     browser.wait_for(has_responses, WAIT_TIMEOUT).unwrap();

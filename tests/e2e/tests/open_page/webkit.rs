@@ -17,7 +17,7 @@ const CLOCK_ERROR_US: f64 = 2_000.0;
 
 /// Presses Start, and returns the saved run.
 fn run_from_form(browser: &Browser) -> Value {
-    fill_field(browser, "f-load-duration_s", "8");
+    fill_field(browser, "f-load-duration", "8");
     click_button(browser, "Start");
     browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
     browser.eval("return fwit.run(location.hash.split(/[/?]/)[2]);", &[]).unwrap()
@@ -55,7 +55,7 @@ fn demo_measures_no_less_than_the_servers_delay_and_can_be_shared() {
     let browser = Browser::start_webkit().unwrap();
     browser.open(&page.url(&format!("#/?nodes={}", cluster.nodes_link_param()))).unwrap();
     browser
-        .wait_for("window.fwit && document.getElementById('f-load-duration_s')", RUN_TIMEOUT)
+        .wait_for("window.fwit && document.getElementById('f-load-duration')", RUN_TIMEOUT)
         .unwrap();
     let run = run_from_form(&browser);
     let leader = &run["nodes"][0];

@@ -165,9 +165,9 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     browser.open(&page.url(&format!("#/?nodes={nodes}&demo_rtt=100"))).unwrap();
     assert!(text_of(&browser, ".lead").contains("the nodes are slowed on purpose"));
     choose(&browser, "Yes");
-    fill_field(&browser, "f-load-entities", "12");
+    fill_field(&browser, "f-load-clients", "12");
     // Both runs must last until they are stopped, also on a busy machine.
-    fill_field(&browser, "f-load-duration_s", "600");
+    fill_field(&browser, "f-load-duration", "600");
     click_button(&browser, "Start");
     let finish = || {
         wait_for_successes(&browser, 200);

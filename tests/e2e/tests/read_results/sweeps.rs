@@ -50,8 +50,8 @@ fn simulate_two_sweeps() -> TempDir {
 fn lists_in_the_form_run_a_sweep_whose_curve_grows_until_stop() {
     let page = PageServer::serve().unwrap();
     let browser = open(&page, "#/?preset=busy%20leader");
-    fill_field(&browser, "f-load-entities", "2, 4, 8");
-    fill_field(&browser, "f-load-duration_s", "60");
+    fill_field(&browser, "f-load-clients", "2, 4, 8");
+    fill_field(&browser, "f-load-duration", "60");
     choose(&browser, "Compare both");
     wait(&browser, "document.body.innerText.includes('18 runs, ')");
     click_button(&browser, "Start");

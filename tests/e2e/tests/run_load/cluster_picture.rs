@@ -33,10 +33,10 @@ fn start_both(page: &PageServer, cluster: &TestCluster) -> Browser {
     wait(&browser, "window.fwit");
     let link = format!("#/?nodes={}&load=light&mix=demo", cluster.nodes_link_param());
     browser.eval("location.hash = args[0];", &[link.into()]).unwrap();
-    wait(&browser, "document.getElementById('f-load-duration_s')?.value === '18'");
+    wait(&browser, "document.getElementById('f-load-duration')?.value === '18'");
     wait(&browser, "document.querySelector('.node-states')?.innerText.includes('leader')");
-    fill_field(&browser, "f-load-duration_s", "300");
-    fill_field(&browser, "f-load-warmup_s", "0");
+    fill_field(&browser, "f-load-duration", "300");
+    fill_field(&browser, "f-load-warmup", "0");
     click_button(&browser, "Start");
     wait(&browser, &format!("{PICTURE_TEXT}?.includes('writes redirected')"));
     browser
@@ -132,20 +132,12 @@ fn open_saved_example(page: &PageServer) -> Browser {
 fn other_loads_name_a_winner_and_its_load() {
     let page = PageServer::serve().unwrap();
     let browser = open_saved_example(&page);
+    click_button(&browser, "Try reads from followers");
+    wait(&browser, "document.querySelector('.compare .answer')?.innerText.includes('followers')");
     click_button(&browser, "Try at other loads");
-    assert!(text_of(&browser, "#start-sentence").starts_with("12 runs"));
-    crate::support::clicks::choose(&browser, "Other");
-    let followers = "[...document.querySelectorAll('.routings label')].find((it) => it.innerText === 'Reads from followers')";
-    wait(&browser, followers);
-    browser.eval(&format!("{followers}.click();"), &[]).unwrap();
-    assert!(
-        text_of(&browser, "#start-sentence")
-            .starts_with("18 runs, 2 min 42 s of load. Up to 48 clients.")
-    );
-    assert_accessible(&browser);
-    click_button(&browser, "Start");
+    wait(&browser, "document.querySelector('.compare .answer')?.innerText.includes(' best ')");
     let answer = text_of(&browser, ".compare .answer");
-    assert!(answer.starts_with("Reads from followers") && answer.contains(" best "), "{answer}");
+    assert!(answer.starts_with("Reads from followers"), "{answer}");
     assert!(answer.contains("clients") || answer.contains("throughout"), "{answer}");
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
 }

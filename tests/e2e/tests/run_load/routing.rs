@@ -133,8 +133,12 @@ fn one_click_leads_from_a_stalling_node_to_its_remedy_and_then_to_other_loads() 
     );
 
     click_button(&browser, "Try at other loads");
-    let ticked = "[...document.querySelectorAll('.routings :checked')].map((it) => it.parentElement.innerText).join()";
-    wait(&browser, &format!("{ticked} === 'Reads from followers,Reads from the least busy node'"));
+    wait(&browser, "location.hash.startsWith('#/compare/') && location.hash.split(',').length > 2");
+    let setting =
+        |run: &Value| format!("{} {}", run["plan"]["read_from"], run["plan"]["load"]["entities"]);
+    let settings = std::collections::BTreeSet::from_iter(shown_runs(&browser).iter().map(setting));
+    let count_of = |target| settings.iter().filter(|it| it.contains(target)).count();
+    assert_eq!(["followers", "least_busy"].map(count_of), [3, 3], "{settings:?}");
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
 }
 
@@ -146,8 +150,8 @@ fn the_form_runs_the_routings_that_are_ticked() {
     browser
         .open(&page.url(&format!("#/?nodes={}&load=light", cluster.nodes_link_param())))
         .unwrap();
-    type_into(&browser, "f-load-warmup_s", "0");
-    type_into(&browser, "f-load-duration_s", "1");
+    type_into(&browser, "f-load-warmup", "0");
+    type_into(&browser, "f-load-duration", "1");
     choose(&browser, "No");
     choose(&browser, "Other");
     Keyboard(&browser).tab_to("Round robin for reads only").unwrap();

@@ -94,7 +94,7 @@ fn only_ephemeral_ports_are_ignored() {
 }
 
 /// Repeats may differ in the first two. The others are among the dimensions of the load.
-const IGNORED_PLAN_FIELDS: [&str; 4] = ["seed", "version", "load.entities", "load.rate_per_s"];
+const IGNORED_PLAN_FIELDS: [&str; 4] = ["seed", "version", "load.clients", "load.rate"];
 
 /// The dimensions in the plans of runs.
 pub(super) fn plan_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
@@ -111,7 +111,7 @@ pub(super) fn plan_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
 
 /// Whether a dimension with this name is that of the routing.
 pub(super) fn is_of_routing(name: &str) -> bool {
-    ROUTING_FIELDS.into_iter().any(|field| short_name_of_path(field) == name)
+    ROUTING_FIELDS.contains(&name)
 }
 
 /// The fields that spell the routing are one choice. It has the name and the values of the first
@@ -119,9 +119,7 @@ pub(super) fn is_of_routing(name: &str) -> bool {
 fn join_routings(runs: &[&RunView], dimensions: &mut Vec<Dimension>) {
     let Some(place) = dimensions.iter().position(|it| is_of_routing(&it.name)) else { return };
     let mut fields = Vec::from_iter(dimensions.extract_if(.., |it| is_of_routing(&it.name)));
-    fields.sort_by_key(|it| {
-        ROUTING_FIELDS.map(short_name_of_path).iter().position(|name| *name == it.name)
-    });
+    fields.sort_by_key(|it| ROUTING_FIELDS.iter().position(|name| *name == it.name));
     let levels = joint_levels(&fields, runs.len());
     let labelled = || {
         let label =
@@ -153,11 +151,11 @@ fn plan_dimension(runs: &[&RunView], difference: &PlanDifference) -> Dimension {
     }
     let field = &difference.field;
     // Programs read the values from JSON and CSV, so they have no unit.
-    let plain = Vec::from_iter(values.iter().map(|value| format_field_value(field, value)));
+    let plain = Vec::from_iter(values.iter().map(|value| format_field_value(value)));
     let setting =
         DifferingSetting::from_plans(&PlanDifference { field: field.clone(), values }, runs);
 
-    let mut dimension = Dimension::new(DimensionKind::Setting, short_name_of_path(field), plain);
+    let mut dimension = Dimension::new(DimensionKind::Setting, &short_name_of_path(field), plain);
     for (run, phrase) in setting.phrases.into_iter().enumerate() {
         let fits = !phrase.is_empty() && phrase.chars().count() <= MAX_NAME_CHARS;
         if fits && dimension.values[run] != MISSING {

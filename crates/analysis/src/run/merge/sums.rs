@@ -170,6 +170,7 @@ impl RunSums {
             shared_view: _,
             explanations: _,
             opened_from: _,
+            plan_source: _,
         } = run;
         self.value_seed = self.value_seed.or(value_seed);
         self.estimated.extend(estimated);

@@ -7,12 +7,13 @@ use crate::plan::NodeConfig;
 use crate::plan::fields::{READ_FROM_FIELD, ROUTING_FIELDS, SEND_TO_LEADER_FIELD, WRITE_TO_FIELD};
 use crate::plan::file::PlanFile;
 use crate::plan::problem::ProblemCollector;
+use crate::plan::spellings::saved_path;
 use crate::protocol::ForwardedRead;
 
 impl PlanFile {
     /// `sticky: false` and `send_to_leader` set both targets, and `read_from` and `write_to` replace one.
     pub fn routing(&self) -> Routing {
-        let base = if self.disable_leader_stickiness || !self.has_leader() {
+        let base = if !self.sticky || !self.has_leader() {
             Routing::HOME
         } else if self.send_to_leader {
             Routing::LEADER
@@ -32,7 +33,7 @@ impl PlanFile {
     pub fn set_routing(&mut self, routing: &Routing) {
         let has_leader = self.has_leader();
         let is_stickiness = routing.is_stickiness();
-        self.disable_leader_stickiness = has_leader && is_stickiness && routing.stays_home();
+        self.sticky = !(has_leader && is_stickiness && routing.stays_home());
         self.send_to_leader = has_leader && !routing.names_reads && routing.reads == Target::Leader;
         self.read_from = routing.names_reads.then(|| routing.reads.clone());
         self.write_to = None;
@@ -45,11 +46,18 @@ impl PlanFile {
     pub fn routing_fields(&self) -> [(&'static str, Value); 4] {
         let [sticky, reads, writes, leader] = ROUTING_FIELDS;
         [
-            (sticky, self.disable_leader_stickiness.into()),
+            (sticky, self.sticky.into()),
             (reads, json!(self.read_from)),
             (writes, json!(self.write_to)),
             (leader, self.send_to_leader.into()),
         ]
+    }
+
+    /// The same with the names and values of a saved file, as an experiment's variants have them.
+    pub fn saved_routing_fields(&self) -> [(String, Value); 4] {
+        let mut fields = self.routing_fields().map(|(path, value)| (saved_path(path), value));
+        fields[0].1 = (!self.sticky).into();
+        fields
     }
 
     /// Whether its clients have any choice but their home node.

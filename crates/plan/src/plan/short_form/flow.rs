@@ -9,7 +9,6 @@ use super::FieldSources;
 use super::headers::{AUTHORIZATION, FlowHeaders, join_headers};
 use super::step::{SetupStep, ShortStep};
 use crate::plan::fields::OPEN_MODEL;
-use crate::plan::file::{FlowLoadEntry, PlanFile};
 use crate::plan::problem::ValidationProblem;
 use crate::protocol::file::{ProtocolFile, StepSpec};
 
@@ -40,14 +39,6 @@ pub(super) struct ShortFlow {
 }
 
 impl ShortFlow {
-    pub fn new(client_setup: Option<Vec<SetupStep>>, steps: Vec<ShortStep>) -> ShortFlow {
-        ShortFlow { client_setup, steps, ..ShortFlow::default() }
-    }
-
-    pub fn has_only_steps(&self) -> bool {
-        self.weight.is_none() && !self.has_own_load() && self.client_setup.is_none()
-    }
-
     /// The name of each of its headers, and the path of its field.
     pub fn header_sources(&self) -> impl Iterator<Item = (&str, String)> {
         let headers = self.headers.keys().map(|name| (name.as_str(), format!("headers.{name}")));
@@ -139,26 +130,12 @@ pub(super) fn expand_loads(
     Ok(sources)
 }
 
-/// The reverse of [`expand_loads`]. A mix that sends steps outside their flows stays in the plan.
-pub(super) fn take_loads(flows: &mut BTreeMap<String, ShortFlow>, plan: &mut PlanFile) {
-    let has_only_flows = plan.mix.iter().all(|(name, it)| *it == 0 || flows.contains_key(name));
-    let weights = if has_only_flows { std::mem::take(&mut plan.mix) } else { BTreeMap::new() };
-    for (name, flow) in flows {
-        flow.weight = weights.get(name).copied().filter(|weight| *weight != 1);
-        let Some(load) = plan.load.flows.remove(name) else { continue };
-        let default_clients = load.rate_per_s.map(|_| FlowLoadEntry::default().client_count());
-        flow.clients = load.clients.filter(|count| Some(*count) != default_clients);
-        flow.rate = load.rate_per_s.map(|rate| format!("{rate}/s").into());
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use crate::plan::serialization::{parse_plan, plan_to_json, to_plan_file};
     use crate::plan::settings::{Setting, change_plan};
     use crate::plan::split::{PartIndex, PartKind, plan_for_part};
-    use crate::plan::written_yaml::{plan_to_short_yaml, plan_to_yaml};
-    use crate::plan::{Plan, PlanDraft};
+    use crate::plan::{Plan, PlanDocument, PlanDraft};
 
     const PLAN: &str = "url: http://a
 headers: {Api-Version: 1.10}
@@ -200,13 +177,13 @@ flows:
             let plan = read(&text).unwrap();
             assert_eq!(plan.cluster.protocol.source_file().headers["Api-Version"], "1.10");
             assert!(plan.load.flows.contains_key("export"));
-            let short = plan_to_short_yaml(&plan).unwrap();
+            let short = plan.to_document().to_yaml();
             assert!(short.contains("\n      - get: ") && !short.contains("mix"), "{short}");
             for again in [
                 read(&short).unwrap(),
-                read(&plan_to_yaml(&plan).unwrap()).unwrap(),
+                read(&PlanDocument::from_file(&to_plan_file(&plan)).to_yaml()).unwrap(),
                 parse_plan(&plan_to_json(&plan)).unwrap(),
-                PlanDraft::from_plan(&plan).to_plan().unwrap(),
+                Plan { name: String::new(), ..PlanDraft::from_plan(&plan).to_plan().unwrap() },
             ] {
                 assert_eq!(to_plan_file(&again), to_plan_file(&plan), "{text}");
             }

@@ -1,4 +1,4 @@
-//! Converts between the scalars of YAML and the texts of a protocol.
+//! Converts the scalars of YAML to the texts of a protocol.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +10,6 @@ use crate::json::{digits_of_placeholder, text_of_value};
 pub(super) fn to_text(value: &Value) -> String {
     let (text, _) = text_of_value(value);
     digits_of_placeholder(&text).unwrap_or(&text).into()
-}
-
-pub(super) fn to_values(texts: BTreeMap<String, String>) -> BTreeMap<String, Value> {
-    texts.into_iter().map(|(name, text)| (name, text.into())).collect()
 }
 
 pub(super) fn to_texts(values: &BTreeMap<String, Value>) -> BTreeMap<String, String> {

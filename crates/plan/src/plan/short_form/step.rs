@@ -1,21 +1,18 @@
 //! A step of the short form: an operation, and its options in the flow.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use super::headers::FlowHeaders;
-use super::scalars::{to_text, to_texts, to_values};
+use super::scalars::{to_text, to_texts};
 use crate::json::{JsonError, from_value};
-use crate::protocol::edit::unique_operation_name;
 use crate::protocol::file::{
-    CaptureSpec, ExpectationList, FORM_CONTENT_TYPE, FailureAction, FlowStepOptions, MultipartSpec,
-    OperationSpec, RequestSpec, RetrySpec, StepSpec, WrittenRequest, decode_form,
+    CaptureSpec, ExpectationList, FailureAction, FlowStepOptions, MultipartSpec, OperationSpec,
+    RequestSpec, RetrySpec, StepSpec, WrittenRequest,
 };
 use crate::protocol::{HttpMethod, RequestEffect};
-
-const JSON_CONTENT_TYPE: &str = "application/json";
 
 /// One method with its path, and at most one body.
 #[derive(Default, Serialize, Deserialize)]
@@ -91,61 +88,6 @@ pub(super) struct ShortStep {
 }
 
 impl ShortStep {
-    /// It loses what the short form can't say. Repeated steps share their operation by its name.
-    pub fn new(
-        operation: &OperationSpec,
-        options: FlowStepOptions,
-        is_repeated: bool,
-    ) -> ShortStep {
-        let request = &operation.request;
-        let has_own_name =
-            operation.name != unique_operation_name("", request, &mut BTreeSet::new());
-        let captures = operation.capture.iter().map(|(name, place)| match place {
-            CaptureSpec::Pointer(pointer) => (name.clone(), json!(pointer)),
-            place => (name.clone(), json!(place)),
-        });
-        ShortStep {
-            name: (has_own_name || is_repeated).then(|| operation.name.clone()),
-            set: to_values(options.set),
-            expect: operation.expect.clone(),
-            capture: captures.collect(),
-            find_by: operation.find_by.clone(),
-            cleanup: operation.cleanup.as_ref().map(|it| Box::new(ShortStep::from_request(it))),
-            retry: options.retry,
-            on_failure: options.on_failure,
-            think: options.think,
-            enabled: (!options.enabled).then_some(false),
-            reason: options.reason,
-            effect: operation.effect,
-            always_creates: operation.always_creates,
-            changes_listed_records: operation.changes_listed_records,
-            ..ShortStep::from_request(request)
-        }
-    }
-
-    fn from_request(request: &RequestSpec) -> ShortStep {
-        let path_for = |method| (request.method == method).then(|| request.path.clone());
-        let form = request
-            .content_type
-            .as_ref()
-            .and_then(|_| decode_form(request.body.as_ref()?.as_str()?));
-        ShortStep {
-            get: path_for(HttpMethod::Get),
-            post: path_for(HttpMethod::Post),
-            put: path_for(HttpMethod::Put),
-            patch: path_for(HttpMethod::Patch),
-            delete: path_for(HttpMethod::Delete),
-            head: path_for(HttpMethod::Head),
-            options: path_for(HttpMethod::Options),
-            headers: to_values(request.headers.clone()),
-            json: request.body.clone().filter(|body| !body.is_string()),
-            body: request.body.clone().filter(|body| body.is_string() && form.is_none()),
-            form,
-            multipart: (!request.multipart.is_empty()).then(|| json!(request.multipart)),
-            ..ShortStep::default()
-        }
-    }
-
     pub fn has_header(&self, name: &str) -> bool {
         self.headers.contains_key(name)
     }
@@ -219,10 +161,13 @@ impl ShortStep {
 
     fn to_cleanup(&self) -> Result<RequestSpec, String> {
         let request = self.to_request().map_err(|problem| format!("“cleanup” {problem}"))?;
-        let (written, of_request) = (json!(self), json!(ShortStep::from_request(&request)));
+        let written = json!(self);
         let mut fields = written.as_object().into_iter().flat_map(Map::keys);
-        let is_of_request =
-            |name: &str| of_request.get(name).is_some() || self.body_fields().contains(&name);
+        let is_of_request = |name: &str| {
+            name.eq_ignore_ascii_case(request.method.name())
+                || name == "headers"
+                || self.body_fields().contains(&name)
+        };
         match fields.find(|name| !is_of_request(name)) {
             Some(name) => Err(format!("“{name}” has no effect in “cleanup”: leave it out")),
             None => Ok(request),
@@ -286,15 +231,6 @@ impl TryFrom<Map<String, Value>> for SetupStep {
         let spec = StepSpec::from_operation(step.to_operation(&mut FlowHeaders::default())?);
         Ok(SetupStep(StepSpec { changes_listed_records: step.changes_listed_records, ..spec }))
     }
-}
-
-/// A step has no `type`. It stays only where `form` gives it, and JSON needs none.
-pub(super) fn move_type_to_headers(request: &mut RequestSpec) {
-    let text = request.body.as_ref().and_then(Value::as_str);
-    let is_form = |kind: &str| kind == FORM_CONTENT_TYPE && text.and_then(decode_form).is_some();
-    let stated = request.content_type.take_if(|kind| !is_form(kind));
-    let needed = stated.filter(|kind| text.is_some() || kind != JSON_CONTENT_TYPE);
-    request.headers.extend(needed.map(|kind| ("Content-Type".into(), kind)));
 }
 
 fn read_capture(name: &str, place: &Value) -> Result<CaptureSpec, String> {

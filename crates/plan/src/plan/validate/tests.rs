@@ -85,7 +85,10 @@ fn stages_and_thresholds_round_trip_and_set_derived_values() {
             serialization::parse_plan(&serialization::plan_to_json(&plan)),
             Ok(plan.clone())
         );
-        assert_eq!(crate::plan::PlanDraft::from_plan(&plan).to_plan(), Ok(plan));
+        assert_eq!(
+            crate::plan::PlanDraft::from_plan(&plan).to_plan(),
+            Ok(plan.with_generated_name_if_unnamed())
+        );
     }
     let json = r#"{"cluster":{"dialect":"insi","nodes":[{"url":"http://a:1"}]},"thresholds":["rate > 1","rate > x"],
             "load":{"warmup_s":60,"stages":[{"duration_s":10,"entities":0,"ramp":"bent"},{"duration_s":1,"rate_per_s":3}]}}"#;
@@ -194,7 +197,7 @@ plan.switches.verify = verify;
 plan.subscribers = subscribers;
             prop_assert_eq!(serialization::parse_plan(&serialization::plan_to_json(&plan)), Ok(plan.clone()));
             prop_assert_eq!(crate::plan::decode_plan_link(&crate::plan::encode_plan_link(&plan)), Ok(plan.clone()));
-            prop_assert_eq!(crate::plan::PlanDraft::from_plan(&plan).to_plan(), Ok(plan));
+            prop_assert_eq!(crate::plan::PlanDraft::from_plan(&plan).to_plan(), Ok(plan.with_generated_name_if_unnamed()));
         }
 
         /// Any text gives a plan or a list of problems.

@@ -10,7 +10,7 @@ use crate::json::digits_of_placeholder;
 use crate::protocol::encoding::encode_form_template;
 use crate::protocol::http_method::HttpMethod;
 
-pub(crate) const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
+pub const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
 
 #[derive(Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -73,7 +73,7 @@ fn encode_form(form: &Map<String, Value>) -> Result<String, String> {
 }
 
 /// The `form` that has exactly this body, if there is one.
-pub(crate) fn decode_form(body: &str) -> Option<Map<String, Value>> {
+pub fn decode_form(body: &str) -> Option<Map<String, Value>> {
     let pairs = form_urlencoded::parse(body.as_bytes());
     let form = pairs.map(|(name, value)| (name.into(), value.into())).collect();
     (encode_form(&form).ok()? == body).then_some(form)

@@ -511,7 +511,7 @@ mod tests {
         let sim = simulated("three regions");
         let other = simulated("busy leader");
         let (hidden, visible) = collapsed_and_visible_differences(&[&real, &sim]);
-        assert!(hidden.len() > 50 && visible.iter().any(|d| d.field == "cluster.dialect"));
+        assert!(hidden.len() > 50 && visible.iter().any(|d| d.field == "cluster.protocol"));
         assert!(visible.iter().all(|d| !d.field.starts_with("cluster.sim.")), "{visible:?}");
         assert_eq!(collapsed_and_visible_differences(&[&sim, &other]).0, []);
     }

@@ -27,7 +27,7 @@ fn run(is_sticky: bool, read_ms: u64, write_ms: u64, more_per_s: usize) -> RunFi
     let latencies =
         |_, op: &str| vec![if op == "get" { read_ms } else { write_ms }; 10 + more_per_s / 2];
     let mut file = sample_run_file("same", 20, latencies);
-    file.plan.disable_leader_stickiness = !is_sticky;
+    file.plan.sticky = is_sticky;
     file
 }
 
