@@ -191,6 +191,11 @@ impl PlanDocument {
                 steps[2..].join(".")
             }
             ["cluster", ..] if self.is_short() => return Ok(None),
+            ["cluster", "sim", name, ..]
+                if name != "preset" && self.get("cluster.sim.preset").is_some() =>
+            {
+                return Ok(None);
+            }
             ["load", "flows", flow, field] if is_flow(flow) => {
                 self.remove(&format!("flows.{flow}.weight"));
                 format!("flows.{flow}.{field}")
