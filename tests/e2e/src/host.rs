@@ -19,7 +19,7 @@ use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpListener;
 use tokio::runtime;
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 
 /// The headers from docs/hosting.md.
 const ISOLATION_HEADERS: [(&str, &str); 2] = [
@@ -42,11 +42,23 @@ pub struct StaticSite {
     pub canned_responses: BTreeMap<String, (&'static str, &'static str)>,
 }
 
+/// How a host responds to all requests.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum HostBehavior {
+    Normal,
+    /// It serves `x.html` at `x`, and redirects there.
+    DropsHtmlExtension,
+    /// With status 503.
+    Unavailable,
+    Hangs,
+}
+
 /// A running host. It stops when dropped.
 #[derive(Debug)]
 pub struct StaticHost {
     address: SocketAddr,
     requested_paths: Arc<Mutex<Vec<String>>>,
+    behavior: watch::Sender<HostBehavior>,
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,
 }
@@ -62,16 +74,21 @@ impl StaticHost {
         let (stop, stopped) = oneshot::channel();
         let requested_paths = Arc::new(Mutex::new(Vec::new()));
         let path_log = requested_paths.clone();
+        let (behavior, current) = watch::channel(HostBehavior::Normal);
         // Connections are tasks of this runtime, and end with it.
         let thread = std::thread::spawn(move || {
             runtime.block_on(async {
                 tokio::select! {
-                    () = accept_connections(listener, Arc::new(site), path_log) => {}
+                    () = accept_connections(listener, Arc::new(site), path_log, current) => {}
                     _ = stopped => {}
                 }
             });
         });
-        Ok(Self { address, requested_paths, stop: Some(stop), thread: Some(thread) })
+        Ok(Self { address, requested_paths, behavior, stop: Some(stop), thread: Some(thread) })
+    }
+
+    pub fn set_behavior(&self, behavior: HostBehavior) {
+        self.behavior.send_replace(behavior);
     }
 
     /// The port of the host.
@@ -103,21 +120,47 @@ async fn accept_connections(
     listener: TcpListener,
     site: Arc<StaticSite>,
     requested_paths: Arc<Mutex<Vec<String>>>,
+    behavior: watch::Receiver<HostBehavior>,
 ) {
     loop {
         // The connection may break before it is accepted. The browser handles that.
         let Ok((stream, _)) = listener.accept().await else { continue };
         let site = site.clone();
-        let requested_paths = requested_paths.clone();
+        let (requested_paths, behavior) = (requested_paths.clone(), behavior.clone());
         tokio::spawn(async move {
             let service = service_fn(move |request: Request<Incoming>| {
                 let path = request.uri().path().to_owned();
                 requested_paths.lock().unwrap_or_else(PoisonError::into_inner).push(path.clone());
-                let response = build_response(&site, &path);
-                async move { Ok::<_, Infallible>(response) }
+                let response = respond_as(*behavior.borrow(), &site, &path);
+                async move {
+                    match response {
+                        Some(response) => Ok::<_, Infallible>(response),
+                        None => std::future::pending().await,
+                    }
+                }
             });
             let _ = http1::Builder::new().serve_connection(TokioIo::new(stream), service).await;
         });
+    }
+}
+
+/// `None` if the host never responds.
+fn respond_as(
+    behavior: HostBehavior,
+    site: &StaticSite,
+    path: &str,
+) -> Option<Response<Full<Bytes>>> {
+    let empty = |status| Response::builder().status(status);
+    match (behavior, path.strip_suffix(".html")) {
+        (HostBehavior::Hangs, _) => None,
+        (HostBehavior::Unavailable, _) => empty(503).body(Full::default()).ok(),
+        (HostBehavior::DropsHtmlExtension, Some(short)) => {
+            empty(308).header("location", short).body(Full::default()).ok()
+        }
+        (HostBehavior::DropsHtmlExtension, None) if !path.contains('.') && !path.ends_with('/') => {
+            Some(build_response(site, &format!("{path}.html")))
+        }
+        _ => Some(build_response(site, path)),
     }
 }
 

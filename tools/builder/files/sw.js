@@ -4,12 +4,14 @@ const BUILD = "@BUILD@";
 // Immutable files.
 const FILES = @FILES@;
 const SLASH = "@AT@/slash.js";
-// Files that change: from the network, or from the cache when offline.
+// Files that change: from the network, or from the cache if the host does not deliver them.
 const PAGES = ["./"];
 const MANUAL = @MANUAL@;
 const LIST = "runs/index.json";
 // The newest published files are cached at once, and the others when they are opened.
 const MAX_PRECACHED_RUNS = 20;
+// After this time without a response, a cached copy is used.
+const MAX_WAIT_MS = 3000;
 
 const FOLDER = new URL("./", location).href;
 // Other pages on this host, including other copies of fwit, have their own caches.
@@ -22,6 +24,16 @@ const route = (pathname, source, condition) => ({
 });
 
 const RUNS = new URL("runs/", FOLDER).href;
+
+// Some hosts redirect x.html to x, so both have one copy.
+const cacheKey = (url) => url.split(/[?#]/)[0].replace(/(\/)index\.html$|\.html$/, "$1");
+
+// A response that was redirected can't answer a navigation, but a copy of it can.
+const cacheManualPage = async (cache, path) => {
+  const url = new URL(path, FOLDER).href;
+  const response = await fetch(url, { cache: "no-cache" });
+  if (response.ok) await cache.put(cacheKey(url), new Response(response.body, response));
+};
 
 // A damaged list or a missing file must not keep the page itself from working offline.
 const cachePublishedRuns = async (cache) => {
@@ -42,11 +54,11 @@ const install = async (event) => {
   ]);
   const cache = await caches.open(CACHE);
   await cache.addAll([...FILES.map((file) => `${BUILD}/${file}`), SLASH]);
-  const fresh = [...PAGES, ...MANUAL, LIST].map((path) => new Request(path, { cache: "no-cache", redirect: "error" }));
+  const fresh = [...PAGES, LIST].map((path) => new Request(path, { cache: "no-cache", redirect: "error" }));
   await cache.addAll(fresh);
   const index = await (await cache.match("./")).text();
   if (!index.includes(BUILD)) throw new Error("index.html is of another build");
-  await cachePublishedRuns(cache).catch(() => {});
+  await Promise.allSettled([cachePublishedRuns(cache), ...MANUAL.map((path) => cacheManualPage(cache, path))]);
 };
 
 addEventListener("install", (event) => event.waitUntil(install(event)));
@@ -60,10 +72,10 @@ addEventListener("activate", (event) => {
   event.waitUntil(deleteOldCaches());
 });
 
-const changing = new Set([...PAGES, ...MANUAL].map((path) => new URL(path, FOLDER).href));
+const changing = new Set([...PAGES, ...MANUAL].map((path) => cacheKey(new URL(path, FOLDER).href)));
 
 addEventListener("fetch", (event) => {
-  const address = event.request.url.split(/[?#]/)[0].replace(/\/index\.html$/, "/");
+  const address = cacheKey(event.request.url);
   const isPublished = address.startsWith(RUNS);
   if (!isPublished && !changing.has(address)) return;
   const updateCache = (response) => {
@@ -73,10 +85,12 @@ addEventListener("fetch", (event) => {
     }
     return response;
   };
-  const fromCache = async (error) => {
-    const response = await caches.match(address, { cacheName: CACHE });
-    if (!response) throw error;
-    return response;
+  const fromHost = fetch(event.request).then(updateCache);
+  const respond = async () => {
+    const timeout = new Promise((resolve) => setTimeout(resolve, MAX_WAIT_MS));
+    const response = await Promise.race([fromHost.catch(() => {}), timeout]);
+    if (response && response.status < 500) return response;
+    return (await caches.match(address, { cacheName: CACHE })) ?? fromHost;
   };
-  event.respondWith(fetch(event.request).then(updateCache, fromCache));
+  event.respondWith(respond());
 });

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use fwit_e2e::host::{StaticHost, StaticSite};
+use fwit_e2e::host::{HostBehavior, StaticHost, StaticSite};
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
 use fwit_e2e::{Browser, PageServer};
 use serde_json::{Value, json};
@@ -204,6 +204,30 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     browser.open("about:blank").unwrap();
     browser.open(&url).unwrap();
     ready();
+}
+
+#[test]
+fn the_copy_starts_if_the_host_fails_or_hangs_also_on_a_host_that_redirects() {
+    let (folder, build) = build_hosted_site(&PageServer::dist_folder().unwrap(), "fwit");
+    let host = StaticHost::serve(strict_csp_site(&folder, &build), 0).unwrap();
+    host.set_behavior(HostBehavior::DropsHtmlExtension);
+    let browser = Browser::start().unwrap();
+    browser.open(&host.url("/tools/fwit/")).unwrap();
+    let is_installed =
+        "(await navigator.serviceWorker.getRegistration())?.active?.state === 'activated'";
+    browser.wait_for(is_installed, RUN_TIMEOUT).unwrap();
+    for behavior in [HostBehavior::Unavailable, HostBehavior::Hangs] {
+        host.set_behavior(behavior);
+        for (path, content) in [
+            ("", "window.fwit && document.querySelector('.lead-result .tiles')"),
+            ("docs/tutorial.html", "document.body.innerText.includes('Pause the leader')"),
+            ("docs/tutorial", "document.body.innerText.includes('Pause the leader')"),
+        ] {
+            browser.open("about:blank").unwrap();
+            browser.open(&host.url(&format!("/tools/fwit/{path}"))).unwrap();
+            browser.wait_for(content, RUN_TIMEOUT).unwrap();
+        }
+    }
 }
 
 #[test]
