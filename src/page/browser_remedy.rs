@@ -3,19 +3,20 @@
 use fwit_analysis::experiment::experiment_from_plans;
 use fwit_analysis::grouping::labels::distinguishing_names;
 use fwit_analysis::run::view::RunView;
+use fwit_page_forms::load::PlannedLoad;
 use fwit_plan::plan::Plan;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::browser::{lighter_plans, plans_of};
 use leptos::prelude::*;
 
-use super::actions::PageActions;
+use super::actions::{PageActions, Rerun};
 use super::state::RunLibrary;
 use super::state::{navigate_to, own_runs};
 
 /// Repeats the runs with the native engine if there is one, and otherwise with a lighter load.
 ///
-/// A pair that this tab has run starts at once. Other runs may be somebody else's, so they only open:
-/// different plans as an experiment, and otherwise the first in the plan form.
+/// A pair that this tab has run starts at once, and a single plan after a question. Other runs may be
+/// somebody else's, so they only open: different plans as an experiment, or else the last in the form.
 pub fn browser_remedy_button(runs: &[&RunView], class: &'static str) -> AnyView {
     let actions = expect_context::<PageActions>();
     let engine = actions.engine;
@@ -41,6 +42,14 @@ pub fn browser_remedy_button(runs: &[&RunView], class: &'static str) -> AnyView 
                     Some(test_id.clone()),
                 );
                 actions.notices.ok_or_show_error(started);
+            }
+            [.., (_, latest)] if was_run_here && experiment_from_plans(&named).is_none() => {
+                let load = PlannedLoad::Run(latest.clone());
+                actions.offer_own_rerun(Rerun {
+                    load,
+                    test_id: test_id.clone(),
+                    earlier: Vec::new(),
+                });
             }
             _ => {
                 open_without_starting(actions, &named, test_id.clone());

@@ -153,6 +153,20 @@ fn plan_or_show_problems(form: PlanFormState) -> Option<Plan> {
     None
 }
 
+/// Calls `send` at once, unless the form lacks a key that its requests take.
+fn confirm_missing_key(actions: PageActions, send: impl Fn() + Send + Sync + 'static) {
+    let form = actions.plan_form;
+    let drafts = [form.draft.get_untracked()];
+    let Some(question) = form.credentials.read_untracked().ask_for_missing_key(&drafts) else {
+        return send();
+    };
+    let choices = vec![
+        ("Enter the key".into(), Callback::new(|()| focus::reveal_and_focus("f-api-key"))),
+        ("Send without a key".into(), Callback::new(move |()| send())),
+    ];
+    actions.notices.show_question(question, choices);
+}
+
 /// Tracks the protocol.
 fn has_own_requests(form: PlanFormState) -> bool {
     form.draft.read().protocol() == CUSTOM_PROTOCOL

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use fwit_page_forms::credentials::expects_key;
+use fwit_page_forms::credentials::accepts_key;
 use fwit_page_forms::load::common_name;
 use fwit_plan::plan::PlanDraft;
 use fwit_plan::plan::name::test_name;
@@ -27,8 +27,7 @@ fn render_dialog(actions: PageActions, rerun: Arc<Rerun>) -> AnyView {
     drafts.iter_mut().for_each(|draft| draft.native.clone_from(&native));
     let first = drafts.first().cloned().unwrap_or_default();
     let title = format!("Run “{}” again", test_name(&common_name(&rerun.load.plans())));
-    let takes_key = expects_key(&first)
-        || first.resolve_protocol().is_some_and(|protocol| protocol.source_file().auth.is_some());
+    let takes_key = accepts_key(&first);
     // It gets the files that the user chooses.
     let draft = RwSignal::new(first);
     let drafts = Signal::stored(drafts);

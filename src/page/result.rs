@@ -8,6 +8,8 @@ use std::sync::Arc;
 
 use fwit_analysis::run::view::RunView;
 use fwit_export::ExportFormat;
+use fwit_page_forms::load::PlannedLoad;
+use fwit_plan::plan::settings::{Setting, apply_settings};
 use fwit_plan::plan::{Plan, PlanDraft, validate_plan};
 use fwit_run_file::faults::ActiveFaultRecord;
 use fwit_run_file::format::RunFile;
@@ -28,7 +30,7 @@ use fwit_view_model::run::stickiness::opposite_stickiness;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
-use super::actions::{PageActions, RunOptions};
+use super::actions::{PageActions, Rerun, RunOptions};
 use super::blocks::DocumentInteraction;
 use super::chart::HiddenSeries;
 use super::components::{
@@ -332,11 +334,16 @@ fn AdjustAndRerunButtons(plan: Plan, test_id: String) -> impl IntoView {
         });
     };
     let with_fewer_clients = move |_| {
-        fill_form();
-        form.draft.update(|draft| {
-            draft.set_field_text("load.clients", CONNECTIONS_PER_ORIGIN.to_string());
-        });
-        start();
+        let clients = Setting::new("clients", &CONNECTIONS_PER_ORIGIN.to_string());
+        if let Some(plan) = notices.ok_or_show_error(apply_settings(&plan.read_value(), &[clients]))
+        {
+            let load = PlannedLoad::Run(plan);
+            actions.offer_own_rerun(Rerun {
+                load,
+                test_id: test_id.get_value(),
+                earlier: Vec::new(),
+            });
+        }
     };
     let busy =
         move || engine.is_searching_addresses.get() || engine.status.with(EngineStatus::is_busy);

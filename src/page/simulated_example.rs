@@ -140,6 +140,7 @@ fn render_save_button(
         let Some(Ok(Simulated { runs, .. })) = latest.get_untracked() else { return };
         leptos::task::spawn_local(async move {
             for run in &runs {
+                super::state::own_runs::add(&run.view.file);
                 let saved = library.save_item(LibraryItem::Run(run.clone())).await;
                 if notices.ok_or_show_error(saved).is_none() {
                     return;

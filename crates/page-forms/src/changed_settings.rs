@@ -61,11 +61,10 @@ fn describe_value(field: &PlanField, value: &str) -> String {
 
 /// The rows of a plan's own requests show their weights themselves.
 fn describe_changed_weights(file: &PlanFile) -> Option<String> {
-    let weights = file.cluster.custom.is_none().then(|| file.weights())?;
-    let defaults = PlanFile { mix: Default::default(), ..file.clone() }.weights();
+    let weights = file.cluster.custom.is_none().then(|| file.sent_weights())?;
     let sent = weights.iter().filter(|(_, weight)| *weight > 0);
     let texts = Vec::from_iter(sent.map(|(name, weight)| format!("{name} {weight}")));
-    (weights != defaults).then(|| texts.join(", "))
+    (weights != file.default_weights()).then(|| texts.join(", "))
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use fwit_plan::data::{SuppliedCookies, SuppliedFile};
 use fwit_plan::json::to_compact_string;
 use fwit_plan::plan::{BaseUrl, PlanDraft};
+use fwit_plan::protocol::file::ProtocolFile;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, LoginCredentials, placeholder_names};
 use fwit_plan::url_parts::without_scheme;
 use fwit_request_import::USERS_FILE;
@@ -43,6 +44,14 @@ impl Credentials {
     pub fn describe_missing_key(&self, drafts: &[PlanDraft]) -> &'static str {
         let is_missing = drafts.iter().any(expects_key) && self.key_for(drafts).is_none();
         if is_missing { " No key is entered for these hosts." } else { "" }
+    }
+
+    /// What to ask before these plans are sent without a key that they need.
+    pub fn ask_for_missing_key(&self, drafts: &[PlanDraft]) -> Option<String> {
+        (!self.describe_missing_key(drafts).is_empty()).then(|| {
+            let hosts = describe_receivers(drafts);
+            format!("These requests take a key for {hosts}, but none is entered. fwit keeps a key only until a reload.")
+        })
     }
 
     /// For when the user has given the same nodes other addresses or trusted origins.
@@ -114,6 +123,19 @@ pub fn expects_key(draft: &PlanDraft) -> bool {
     }
 }
 
+/// Whether it expects a key, or could send one without replacing a header of its own.
+pub fn accepts_key(draft: &PlanDraft) -> bool {
+    let has_free_header = |file: &ProtocolFile| {
+        let of_requests = file.operations.iter().flat_map(|spec| spec.request.headers.keys());
+        let mut own = file.headers.keys().chain(of_requests);
+        file.auth
+            .as_ref()
+            .is_some_and(|auth| !own.any(|name| name.eq_ignore_ascii_case(&auth.header)))
+    };
+    expects_key(draft)
+        || draft.resolve_protocol().is_some_and(|it| has_free_header(it.source_file()))
+}
+
 /// Whose credentials the user is asked for: `shop.example`.
 pub fn describe_receivers(drafts: &[PlanDraft]) -> String {
     const MAX_NAMED_HOSTS: usize = 3;
@@ -153,6 +175,15 @@ mod tests {
         assert!(!gets_key("cluster.nodes", "https://127.0.0.1:7101"));
         assert!(!gets_key("cluster.nodes.0.extra_addresses", "other.test:7101"));
         assert!(!gets_key("cluster.trusted_origins", "http://other.test"));
+    }
+
+    #[test]
+    fn a_plan_with_its_own_authorization_is_offered_no_key() {
+        let accepts = |line: &str| {
+            let yaml = format!("url: http://a:1\n{line}\nsteps: [{{get: /a}}]");
+            accepts_key(&crate::target::tests::target_with(&yaml).draft)
+        };
+        assert!(accepts("") && !accepts("headers: {authorization: Bearer own}"));
     }
 
     #[test]

@@ -134,8 +134,19 @@ pub fn describe_form_problem(draft: &PlanDraft, problem: &ValidationProblem) -> 
     let of_row = rows
         .iter()
         .find_map(|row| Some(format!("{}: {}", row.title(), row.describe_problem(problem)?)));
+    let is_all_off = rows.iter().all(|row| !row.is_on || row.id.role() != RequestRole::Operation);
+    if problem.field == "mix" && is_all_off && rows.iter().any(|row| row.needs_consent) {
+        return "All requests are off. Read the reason in a row, and press Allow.".into();
+    }
     let text = of_row.unwrap_or_else(|| describe_with_label(problem));
     format!("{}.", text.trim_end_matches('.'))
+}
+
+/// Names the plan's own headers, which no row shows. Their values may be secret.
+pub fn describe_shared_headers(draft: &PlanDraft) -> Option<String> {
+    let names = Vec::from_iter(draft.protocol_file()?.headers.keys().cloned()).join(", ");
+    (!names.is_empty())
+        .then(|| format!("Headers of all requests: {names}. Change them in the YAML."))
 }
 
 /// In the order in which a trial sends their requests.

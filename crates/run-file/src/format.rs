@@ -371,6 +371,7 @@ impl RunFile {
             test: self.test.clone(),
             sweep: self.sweep.clone(),
             active_faults: self.active_faults.clone(),
+            plan_source: self.plan_source.clone(),
             value_seed: self.value_seed,
             started_at: self.started_at.clone(),
             finished_at: self.finished_at.clone(),

@@ -499,9 +499,16 @@ impl PageActions {
     /// The plan is from the runs `sources`. If those are from a file or a link, it opens in the form first.
     fn offer_rerun(self, sources: &[Arc<OpenedRun>], rerun: Rerun) {
         let Some(plan) = rerun.load.plans().first().copied() else { return };
-        if !sources.iter().all(|run| own_runs::contains(&run.view.file)) {
+        if sources.iter().all(|run| own_runs::contains(&run.view.file)) {
+            self.offer_own_rerun(rerun);
+        } else {
             self.edit_and_compare(rerun.earlier.clone(), plan, rerun.test_id.clone());
-        } else if plan.cluster.sim.is_some() {
+        }
+    }
+
+    /// For a load that follows this browser's own runs. A simulation needs no question.
+    pub fn offer_own_rerun(self, rerun: Rerun) {
+        if rerun.load.plans().iter().all(|plan| plan.cluster.sim.is_some()) {
             self.start_rerun(&rerun);
         } else {
             self.rerun.set(Some(Arc::new(rerun)));

@@ -55,7 +55,7 @@ pub fn LoadFields(form: PlanFormState) -> impl IntoView {
     let stages_in_use = move || {
         let remove = move || {
             form.edit("the removal of the stages", |draft, _| {
-                draft.set_field_text("load.stages", "")
+                draft.set_field_text("load.stages", "");
             });
             focus::focus_when_rendered(&control_id(DURATION_FIELD));
         };

@@ -168,9 +168,9 @@ fn DataFileField(draft: RwSignal<PlanDraft>, name: String) -> impl IntoView {
     let set_entry = move |name: &str, entry: DataFileEntry| {
         let change = |draft: &mut PlanDraft| draft.set(&format!("data.{name}"), entry);
         if draft == form.draft {
-            form.edit("the data file", |it, _| change(it))
+            form.edit("the data file", |it, _| change(it));
         } else {
-            draft.update(change)
+            draft.update(change);
         }
     };
     let on_picked = move |files: Vec<InputFile>| {

@@ -281,7 +281,7 @@ fn NodeRow(form: PlanFormState, index: usize) -> impl IntoView {
         let count = form.draft.with_untracked(address_count_to_add);
         let add = |node: &mut NodeEntry| add_loopback_addresses(node, kind, count);
         form.edit_addresses(|draft| {
-            draft.edit_nodes(|nodes| nodes.get_mut(index).into_iter().for_each(add))
+            draft.edit_nodes(|nodes| nodes.get_mut(index).into_iter().for_each(add));
         });
     };
     view! {

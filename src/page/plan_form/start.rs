@@ -7,7 +7,7 @@ use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 
 use super::nodes::check_nodes_then;
-use super::plan_or_show_problems;
+use super::{confirm_missing_key, plan_or_show_problems};
 use crate::browser::focus;
 use crate::page::actions::{PageActions, RunOptions};
 use crate::page::state::{BoxStatus, EngineClient, NoticeQueue, PlanFormState, RunLibrary};
@@ -128,6 +128,12 @@ impl RunStarter {
             return;
         }
         form.finish_text();
+        confirm_missing_key(actions, move || self.check_nodes_and_start());
+    }
+
+    fn check_nodes_and_start(self) {
+        // The user may have left the form since the question.
+        let Some(actions) = self.actions.try_get_value() else { return };
         self.is_preparing.set_value(true);
         let sentence = self.sentence.get_untracked();
         let baseline = self.baseline.get_untracked();
@@ -195,9 +201,13 @@ pub(super) fn StartBar(sentence: Memo<Result<String, String>>) -> impl IntoView 
         }
         false => sentence.get().unwrap_or_else(|problem| problem).into_any(),
     };
+    // A field applies its text when it loses the focus, which may move this button. So the focus
+    // moves only once the click is complete.
+    let take_focus =
+        |event: leptos::ev::MouseEvent| drop(event_target::<web_sys::HtmlElement>(&event).focus());
     view! {
         <div class="start-bar">
-            <button type="submit" class="button button-main" disabled=move || is_busy.get() || engine.calibration.read().running title="Ctrl + Enter" aria-describedby="start-sentence">
+            <button type="submit" on:mousedown=|event| event.prevent_default() on:click=take_focus class="button button-main" disabled=move || is_busy.get() || engine.calibration.read().running title="Ctrl + Enter" aria-describedby="start-sentence">
                 "Start"
             </button>
             <p id="start-sentence" tabindex="-1" class:wrong=is_wrong>{text}</p>

@@ -2,7 +2,9 @@
 
 use fwit_page_forms::list_edits::add_row;
 use fwit_page_forms::request_list::RequestList;
-use fwit_page_forms::request_rows::{RequestRow, list_rows, match_trial_results};
+use fwit_page_forms::request_rows::{
+    RequestRow, describe_shared_headers, list_rows, match_trial_results,
+};
 use fwit_page_forms::row_id::RequestRole;
 use fwit_view_model::page::plan_form::describe_with_label;
 use fwit_worker_protocol::TextPurpose;
@@ -89,6 +91,7 @@ pub(super) fn StepList() -> impl IntoView {
                 </button>
             </div>
             <For each=move || rows.get() key=|row| row.id children=row_with_inputs />
+            {move || form.draft.with(describe_shared_headers).map(|text| paragraph("hint", text))}
             <Show when=move || login_row.read().is_none()><HttpApiInputs draft=form.draft /></Show>
             <div class="problems" role="alert">{other_problems}</div>
             <p class="visually-hidden" role="status">{list.announcement}</p>

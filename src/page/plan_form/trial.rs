@@ -20,9 +20,20 @@ pub(super) const NOT_FOUND: u16 = 404;
 
 /// Starts a trial, and moves the focus to its report.
 pub(super) fn start_trial(actions: PageActions) {
-    if let Some(plan) = super::plan_or_show_problems(actions.plan_form) {
-        actions.with_secrets_of(plan, move |plan| confirm_and_send(actions, plan));
+    let PageActions { plan_form: form, engine, notices, .. } = actions;
+    if super::plan_or_show_problems(form).is_none() {
+        return;
     }
+    let missing =
+        engine.inputs.read_untracked().describe_missing_file(&form.draft.read_untracked());
+    if let Some(missing) = missing {
+        return notices.show_error(missing);
+    }
+    super::confirm_missing_key(actions, move || {
+        if let Some(plan) = super::plan_or_show_problems(form) {
+            actions.with_secrets_of(plan, move |plan| confirm_and_send(actions, plan));
+        }
+    });
 }
 
 fn confirm_and_send(actions: PageActions, plan: Plan) {

@@ -12,9 +12,10 @@ const OWN_RUNS_KEY: &str = "own-runs";
 /// The plan of an older run opens in the form.
 const MAX_REMEMBERED_RUNS: usize = 2_000;
 
-/// It includes the plan, because a stranger can reuse the ID of a shared run.
+/// It includes the plan and its source, because a stranger can reuse the ID of a shared run.
 fn digest(file: &RunFile) -> String {
-    sha256_hex(to_compact_string(&(&file.id, &file.plan)).as_bytes())
+    let source = file.plan_source.as_ref().map(to_compact_string).unwrap_or_default();
+    sha256_hex((to_compact_string(&(&file.id, &file.plan)) + &source).as_bytes())
 }
 
 pub fn add(file: &RunFile) {

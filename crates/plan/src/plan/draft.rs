@@ -70,7 +70,7 @@ impl Contents {
                 node.name = format!("n{}", index + 1);
             }
         }
-        let weights = Value::from_iter(file.weights());
+        let weights = Value::from_iter(file.sent_weights());
         let protocol = file.cluster.custom.take();
         let mut settings = to_written_json(&file);
         settings["mix"] = weights;

@@ -110,10 +110,17 @@ impl PlanFile {
 
     /// The weights for its own protocol. Empty if that is unknown.
     pub fn weights(&self) -> Vec<(String, u32)> {
+        self.read_protocol(|protocol| self.weights_for(protocol)).unwrap_or_default()
+    }
+
+    /// The weights that it has without a mix.
+    pub fn default_weights(&self) -> Vec<(String, u32)> {
+        self.read_protocol(ProtocolFile::default_mix).unwrap_or_default()
+    }
+
+    fn read_protocol<T>(&self, read: impl FnOnce(&ProtocolFile) -> T) -> Option<T> {
         let built_in = built_in_protocol(&self.cluster.protocol);
-        let protocol =
-            self.cluster.custom.as_ref().or(built_in.as_ref().map(|it| it.source_file()));
-        protocol.map(|protocol| self.weights_for(protocol)).unwrap_or_default()
+        self.cluster.custom.as_ref().or(built_in.as_ref().map(|it| it.source_file())).map(read)
     }
 
     /// Whether all requests of an operation are those of one step of a flow.

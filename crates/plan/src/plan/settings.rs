@@ -112,7 +112,11 @@ impl Setting {
             }
             Some(field) => field.parse_value(text),
             None => {
-                let json = json::keep_digits_in_bodies(text);
+                let is_sent = |name| json::FIELDS_WITH_EXACT_NUMBERS.contains(&name);
+                let json = match self.name.split('.').any(is_sent) {
+                    true => json::keep_digits_of_body(text),
+                    false => json::keep_digits_in_bodies(text),
+                };
                 Ok(json::parse_json(json.as_bytes()).unwrap_or_else(|_| text.into()))
             }
         }

@@ -19,9 +19,8 @@ use super::{
     Threshold, chaos, stages,
 };
 use crate::protocol::{
-    BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, ForwardedRead, MAX_RENDERED_MIB, Operation, OperationKind,
-    Protocol, RecordGuard, SIMULATED_PROTOCOL, built_in_protocol, compile_protocol,
-    with_key_per_client,
+    BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, MAX_RENDERED_MIB, Operation, OperationKind, Protocol,
+    RecordGuard, SIMULATED_PROTOCOL, built_in_protocol, compile_protocol, with_key_per_client,
 };
 
 /// # Errors
@@ -347,9 +346,7 @@ fn validate_mix(
             problems.add(&format!("mix.{name}"), text);
         }
     }
-    if file.routing().names_reads() && weights == protocol.source_file().default_mix() {
-        ForwardedRead::replace_in_mix(&file.forwarded_reads(), &mut weights);
-    }
+    file.apply_routing_to_mix(&mut weights);
 
     let operations = protocol.operations();
     for (op, (name, weight)) in weights.iter().enumerate().take(operations.len()) {

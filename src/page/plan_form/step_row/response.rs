@@ -96,6 +96,8 @@ fn render_capture(handle: RowHandle, name: String, place: &CaptureSpec, text: St
         let notices = handle.list.actions.read_value().notices;
         if notices.ok_or_show_error(result).is_some() && offer.replaces_key {
             form.credentials.set(Default::default());
+            // The import's notes are about that key.
+            form.target.notes.write().clear();
         }
     };
     view! {

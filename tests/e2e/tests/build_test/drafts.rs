@@ -265,6 +265,72 @@ fn a_reload_leaves_out_only_the_secrets_and_a_trial_asks_whose_they_are() {
 }
 
 #[test]
+fn after_a_reload_nothing_is_sent_without_the_pasted_key_unless_the_user_says_so() {
+    let (url, log) = serve_api();
+    let page = PageServer::serve().unwrap();
+    let browser = open_form(&page);
+    type_into(&browser, BOX, &format!("curl {url}/me -H 'Authorization: Bearer {TOKEN}'"));
+    leave_field(&browser);
+    wait_for_rows(&browser, &["/me".into()]);
+    reload(&browser);
+    for button in ["Start", "Send one of each"] {
+        click_button(&browser, button);
+        wait_for_text(&browser, &format!("take a key for {}", url.trim_start_matches("http://")));
+        click_button(&browser, "Enter the key");
+        wait(
+            &browser,
+            "document.activeElement.id === 'f-api-key' && !document.body.innerText.includes('take a key')",
+        );
+    }
+    type_into(&browser, "f-api-key", "typed-again");
+    send_one_of_each(&browser, 1);
+    let sent = Vec::from_iter(log.lock().unwrap().clone().into_iter().filter(|it| it[1] == "/me"));
+    assert_eq!(sent, [["GET", "/me", "Bearer typed-again"]]);
+}
+
+#[test]
+fn edit_opens_a_saved_run_as_it_was_written() {
+    let (url, log) = serve_api();
+    let page = PageServer::serve().unwrap();
+    let browser = open_form(&page);
+    write_plan(
+        &browser,
+        &url,
+        "load: {duration: 1s, clients: 2}\nheaders: {X-Ver: 1.10}\nsteps: [{get: /p}]",
+    );
+    click_button(&browser, "Edit as steps");
+    wait_for_text(&browser, "Headers of all requests: X-Ver.");
+    let written = read_yaml(&browser);
+    assert_run_follows(&browser, &Model { paths: vec!["/p".into()], ..Model::default() }, &log);
+    browser.eval("location.hash = '#/';", &[]).unwrap();
+    click_button(&browser, "New test");
+    browser.eval("location.hash = '#/runs';", &[]).unwrap();
+    click_button(&browser, "Edit");
+    assert_eq!(read_yaml(&browser), written);
+}
+
+#[test]
+fn a_run_whose_source_was_altered_opens_in_the_form_and_does_not_start() {
+    let page = PageServer::serve().unwrap();
+    let browser = open_form(&page);
+    let altered = "const plan = fwit.preset('three regions');
+        plan.load.duration_s = 2;
+        const run = await fwit.run((await fwit.start(plan)).id);
+        run.plan_source = { url: 'http://127.0.0.1:9', steps: [{ get: '/other' }] };
+        return JSON.stringify(run);";
+    let altered = browser.eval(altered, &[]).unwrap();
+    let open = "const files = new DataTransfer();
+        files.items.add(new File([args[0]], 'altered.json'));
+        const input = document.querySelector('.head input[type=file]');
+        input.files = files.files;
+        location.hash = '#/';
+        input.dispatchEvent(new Event('change', { bubbles: true }));";
+    browser.eval(open, &[altered]).unwrap();
+    click_button(&browser, "Run again");
+    wait_for_rows(&browser, &["/other".into()]);
+}
+
+#[test]
 fn a_captured_token_takes_the_place_of_the_pasted_one() {
     let (url, log) = serve_api();
     let page = PageServer::serve().unwrap();
@@ -304,11 +370,11 @@ fn the_switch_keeps_the_weights_of_flows_and_a_step_moves_to_another_flow() {
         "flows: {look: {weight: 9, steps: [{get: /a}, {get: /b}]}, buy: {steps: [{get: /c}]}}";
     write_plan(&browser, "http://127.0.0.1:9", flows);
     click_button(&browser, "Edit as steps");
-    click(&browser, "#step-0-1 .request-title");
+    click(&browser, "#step-1-1 .request-title");
     let choose_flow = "[...document.querySelectorAll('.request-editor select')].filter((menu) => menu.value === 'look')
         .map((menu) => (menu.value = 'buy', menu.dispatchEvent(new Event('change', { bubbles: true })))).length";
     wait(&browser, choose_flow);
-    wait_for_rows(&browser, &["/a", "/c", "/b"].map(String::from));
+    wait_for_rows(&browser, &["/c", "/b", "/a"].map(String::from));
     assert!(read_yaml(&browser).contains("weight: 9"));
 
     for is_in_order in [false, true] {
@@ -339,7 +405,8 @@ fn pasted_text_gives_the_plan_of_the_cli_and_other_settings_are_named() {
         let [of_page, of_cli] = [read_yaml(&browser).into_bytes(), printed].map(|text| {
             let json = String::from_utf8(to_plain_json(&text).unwrap().to_vec()).unwrap();
             let mut file = to_plan_file(&parse_plan(&json).unwrap());
-            // Only a browser needs them.
+            // The form generates the name when it starts, and only a browser needs more addresses.
+            file.name.clear();
             file.cluster.nodes[0].extra_addresses.clear();
             json!(file)
         });
@@ -359,13 +426,10 @@ fn pasted_text_gives_the_plan_of_the_cli_and_other_settings_are_named() {
 fn a_plan_with_more_clients_than_connections_is_offered_extra_addresses() {
     let (url, _) = serve_api();
     let page = PageServer::serve().unwrap();
+    let plan = json!({ "url": url, "load": { "clients": 50 }, "steps": [{ "get": "/a" }] });
+    let link = fwit_plan::plan::encode_plan_link(&parse_plan(&plan.to_string()).unwrap());
     let browser = open_form(&page);
-    type_into(
-        &browser,
-        BOX,
-        &format!("{{url: '{url}', load: {{clients: 50}}, steps: [{{get: /a}}]}}"),
-    );
-    leave_field(&browser);
+    browser.eval("location.hash = `#/?plan=${args[0]}`;", &[link.into()]).unwrap();
     let warning = text_of(&browser, "#connection-shortage");
     assert!(warning.contains("6 connections") && warning.contains("50 clients"), "{warning}");
     click_button(&browser, "Add extra addresses");
@@ -577,7 +641,10 @@ fn follow_up_example(browser: &Browser) {
         location.hash = `#/compare/${ids}`;";
     browser.eval(run_both, &[]).unwrap();
     click_button(browser, "Try at other loads");
-    wait(browser, "location.hash.startsWith('#/compare/') && location.hash.split(',').length > 2");
+    wait(
+        browser,
+        "location.hash.startsWith('#/compare/') && location.hash.split('?')[0].split(',').length === 12",
+    );
 }
 
 #[test]

@@ -133,7 +133,10 @@ fn one_click_leads_from_a_stalling_node_to_its_remedy_and_then_to_other_loads() 
     );
 
     click_button(&browser, "Try at other loads");
-    wait(&browser, "location.hash.startsWith('#/compare/') && location.hash.split(',').length > 2");
+    wait(
+        &browser,
+        "location.hash.startsWith('#/compare/') && location.hash.split('?')[0].split(',').length === 12",
+    );
     let setting =
         |run: &Value| format!("{} {}", run["plan"]["read_from"], run["plan"]["load"]["entities"]);
     let settings = std::collections::BTreeSet::from_iter(shown_runs(&browser).iter().map(setting));

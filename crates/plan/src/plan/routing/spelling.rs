@@ -81,6 +81,20 @@ impl PlanFile {
         ForwardedRead::list(&self.cluster.protocol, self.cluster.custom.as_ref())
     }
 
+    /// In the default mix, a routing of the reads replaces each of them by its local read.
+    pub(in crate::plan) fn apply_routing_to_mix(&self, weights: &mut [(String, u32)]) {
+        if self.routing().names_reads() && *weights == self.default_weights() {
+            ForwardedRead::replace_in_mix(&self.forwarded_reads(), weights);
+        }
+    }
+
+    /// The weights that are sent with its routing.
+    pub fn sent_weights(&self) -> Vec<(String, u32)> {
+        let mut weights = self.weights();
+        self.apply_routing_to_mix(&mut weights);
+        weights
+    }
+
     /// The first of them that it routes to other nodes than the leader.
     pub fn routed_forwarded_read(&self) -> Option<ForwardedRead<'_>> {
         let routing = self.routing();

@@ -81,8 +81,7 @@ impl PlanDocument {
             }
         }
 
-        let without_mix = PlanFile { mix: BTreeMap::new(), ..file.clone() };
-        let has_default_mix = file.mix == without_mix.weights().into_iter().collect();
+        let has_default_mix = file.mix == BTreeMap::from_iter(file.default_weights());
         let simulated = file.cluster.sim.iter().flat_map(|sim| sim.to_plan_nodes());
         let urls = file.cluster.nodes.iter().map(|node| node.url.clone());
         let has_implied_nodes = simulated.map(|node| node.url.to_string()).eq(urls);
@@ -206,7 +205,7 @@ impl PlanDocument {
             ["mix", ..] => {
                 // An operation that a mix leaves out has no weight.
                 if steps.len() > 1 && self.get("mix").is_none_or(|mix| *mix == json!({})) {
-                    let weights = self.expand().map_err(describe_problems)?.weights();
+                    let weights = self.expand().map_err(describe_problems)?.sent_weights();
                     self.0["mix"] = Value::from_iter(weights);
                 }
                 self.remove("flows.*.weight");

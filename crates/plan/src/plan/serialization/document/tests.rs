@@ -110,3 +110,17 @@ fn a_secret_that_only_the_long_form_shows_is_saved_in_the_long_form() {
     let source = parse_plan(json).unwrap().source_for_result(&[]).unwrap();
     assert!(!source.is_short() && !source.to_yaml().contains("918273645"));
 }
+
+#[test]
+fn a_number_that_is_sent_keeps_its_digits_in_a_setting() {
+    let plan = |[header, price]: [&str; 2]| {
+        let step = format!("{{post: /a, json: {{price: {price}}}}}");
+        let yaml = format!("url: http://a:1\nheaders: {{X-Ver: {header}}}\nsteps: [{step}]");
+        parse_plan(&String::from_utf8_lossy(&to_plain_json(yaml.as_bytes()).unwrap())).unwrap()
+    };
+    let settings =
+        [Setting::new("headers.X-Ver", "2.10"), Setting::new("steps.0.json.price", "1.50")];
+    let changed = change_plan(&plan(["1", "1"]), &settings).unwrap();
+    assert_eq!(changed.cluster.protocol.source_file().headers["X-Ver"], "2.10");
+    assert_eq!(changed.cluster, plan(["2.10", "1.50"]).cluster);
+}
