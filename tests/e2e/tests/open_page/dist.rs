@@ -231,6 +231,19 @@ fn the_copy_starts_if_the_host_fails_or_hangs_also_on_a_host_that_redirects() {
 }
 
 #[test]
+fn the_header_of_a_published_site_fits_320_px() {
+    let (folder, build) = build_hosted_site(&PageServer::dist_folder().unwrap(), "fwit");
+    let host = StaticHost::serve(strict_csp_site(&folder, &build), 0).unwrap();
+    let browser = Browser::start().unwrap();
+    browser.resize_viewport(320, 640).unwrap();
+    browser.open(&host.url("/tools/fwit/")).unwrap();
+    browser.wait_for("document.querySelectorAll('.head nav a').length === 3", RUN_TIMEOUT).unwrap();
+    let overflows = "return [...document.querySelectorAll('.head, .head nav')]
+        .map((part) => part.scrollWidth > part.clientWidth);";
+    assert_eq!(browser.eval(overflows, &[]).unwrap(), json!([false, false]));
+}
+
+#[test]
 fn visitor_without_a_cluster_can_open_sample_runs() {
     assert_sample_runs_open(&Browser::from_pool().unwrap(), true);
 }
