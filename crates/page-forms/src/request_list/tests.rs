@@ -316,6 +316,10 @@ proptest! {
         let mut short = if is_shop { shop().draft } else { target_with(PLANS[0]).draft };
         for (index, row_edit) in edits {
             let rows = list_rows(&short);
+            // Only a step has this field.
+            if matches!((&row_edit, rows[index % rows.len()].id), (RowEdit::Pause(_), RowId::Request(..))) {
+                continue;
+            }
             let mut edited = [short.clone(), in_long_form(short.clone())];
             let [of_short, of_long] = edited.each_mut().map(|draft| {
                 edit_row(draft, rows[index % rows.len()].id, row_edit.clone()).ok().and_then(|()| meaning(draft))

@@ -296,10 +296,10 @@ fn edit_opens_a_saved_run_as_it_was_written() {
     write_plan(
         &browser,
         &url,
-        "load: {duration: 1s, clients: 2}\nheaders: {X-Ver: 1.10}\nsteps: [{get: /p}]",
+        "load: {duration: 1s, clients: 2}\nheaders: {Accept-Language: de}\nsteps: [{get: /p}]",
     );
     click_button(&browser, "Edit as steps");
-    wait_for_text(&browser, "Headers of all requests: X-Ver.");
+    wait_for_text(&browser, "Headers of all requests: Accept-Language.");
     let written = read_yaml(&browser);
     assert_run_follows(&browser, &Model { paths: vec!["/p".into()], ..Model::default() }, &log);
     browser.eval("location.hash = '#/';", &[]).unwrap();

@@ -276,7 +276,7 @@ fn the_servers_get_what_the_sentence_says_and_the_token_stays_with_its_own() {
         );
         assert!(!box_text(&browser).contains(TOKEN));
         click_button(&browser, "Start");
-        let confirm = "[...document.querySelectorAll('.notice button')].find((b) => b.innerText === 'Start anyway')?.click()";
+        let confirm = "[...document.querySelectorAll('.notice button')].find((b) => /^(Start anyway|Send without a key)$/.test(b.innerText))?.click()";
         wait(&browser, &format!("({confirm}, /^#.(run|compare)[/]/.test(location.hash))"));
         let mut logged = BTreeSet::new();
         for (api, url) in &servers {

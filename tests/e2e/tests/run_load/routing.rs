@@ -137,8 +137,7 @@ fn one_click_leads_from_a_stalling_node_to_its_remedy_and_then_to_other_loads() 
         &browser,
         "location.hash.startsWith('#/compare/') && location.hash.split('?')[0].split(',').length === 12",
     );
-    let setting =
-        |run: &Value| format!("{} {}", run["plan"]["read_from"], run["plan"]["load"]["entities"]);
+    let setting = |run: &Value| format!("{} {}", run["plan"]["read_from"], run["plan"]["load"]);
     let settings = std::collections::BTreeSet::from_iter(shown_runs(&browser).iter().map(setting));
     let count_of = |target| settings.iter().filter(|it| it.contains(target)).count();
     assert_eq!(["followers", "least_busy"].map(count_of), [3, 3], "{settings:?}");
